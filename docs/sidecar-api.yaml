@@ -930,52 +930,6 @@ paths:
           $ref: "#/components/responses/NoBody"
         "405":
           $ref: "#/components/responses/NoBody"
-  /v1/history:
-    parameters:
-      - name: after
-        in: query
-        description: The time of the newest sample that the client has. Without it, the response has all samples.
-        schema:
-          description: As in `times` of an earlier response.
-          type: string
-          format: utc-time
-          pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?Z$"
-          examples: ["2026-12-24T12:00:00Z"]
-    get:
-      operationId: history
-      summary: The values of some metrics in the last 15 minutes, for charts.
-      description: |
-        Counts and gauges are those of `/metrics`, of which docs/reference/metrics.md lists the names. Of a histogram there are the number
-        and the sum.
-      responses:
-        "200":
-          description: The samples, the oldest first.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/History"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headHistory
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "400":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
   /:
     get:
       operationId: dashboard
@@ -1980,44 +1934,21 @@ components:
           properties:
             missed:
               $ref: "#/components/schemas/Count"
-    History:
+    Problem:
       type: object
-      required: [intervalSeconds, windowSeconds, times, series]
+      required: [kind, severity, message]
       additionalProperties: false
       properties:
-        intervalSeconds:
-          description: The time between two samples.
-          type: integer
-        windowSeconds:
-          description: How long a sample is kept.
-          type: integer
-        times:
-          description: When each sample was taken.
-          type: array
-          items:
-            $ref: "#/components/schemas/Time"
-        series:
-          type: array
-          items:
-            type: object
-            required: [metric, labels, values]
-            additionalProperties: false
-            properties:
-              metric:
-                type: string
-                examples: [rafthttp_sent_messages_total]
-              labels:
-                type: object
-                additionalProperties:
-                  type: string
-              values:
-                description: One for each of `times`; null where the series did not exist.
-                type: array
-                items:
-                  type: [number, "null"]
+        kind:
+          description: A stable identifier, such as `no_leader`, `no_quorum`, `unreachable` or `stream_detached`.
+          type: string
+        severity:
+          enum: [critical, warning]
+        message:
+          type: string
     Status:
       type: object
-      required: [member, cluster, run, raft, node, refused, refusedConnections, refusedPeerRequests, peers]
+      required: [member, cluster, run, problems, raft, node, refused, refusedConnections, refusedPeerRequests, peers]
       additionalProperties: false
       properties:
         member:
@@ -2028,6 +1959,11 @@ components:
           $ref: "#/components/schemas/Removal"
         run:
           $ref: "#/components/schemas/Run"
+        problems:
+          description: What is wrong now, the most urgent first.
+          type: array
+          items:
+            $ref: "#/components/schemas/Problem"
         raft:
           $ref: "#/components/schemas/Raft"
         name:

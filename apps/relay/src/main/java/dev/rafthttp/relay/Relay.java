@@ -13,8 +13,6 @@ import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
-import dev.rafthttp.admin.metrics.History;
-import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
@@ -32,7 +30,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,10 +37,6 @@ import org.slf4j.LoggerFactory;
 /** A running relay: its proxies, its members and its API. Started once, by one thread, which also closes it. */
 public final class Relay implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
-
-    /** The metrics whose history the dashboard shows. */
-    private static final Set<String> SHOWN =
-            Set.of("rafthttp_relay_sent_messages", "rafthttp_queued_messages", "rafthttp_round_trip_seconds");
 
     private final RelayOptions options;
     private final Folders folders;
@@ -57,7 +50,6 @@ public final class Relay implements Service {
     private final MemberProxies proxies;
     private final Membership membership;
     private final Optional<MembershipWatcher> watcher;
-    private final History history;
     private final Health health;
     private final ApiServer api;
 
@@ -107,7 +99,6 @@ public final class Relay implements Service {
                         traffic,
                         proxies,
                         options.limits().encoding())));
-        history = metricsApi.history(SHOWN);
         health = new Health(proxies::threads);
         RelayApi handler = new RelayApi(
                 options.topology(),
@@ -127,7 +118,7 @@ public final class Relay implements Service {
                 options.token(),
                 options.nodeTls(),
                 new ReaderLimit(
-                        options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH),
+                        options.limits().apiReaders(), handler, Tap.PATH, EventsApi.PATH),
                 options.limits().apiConnections());
     }
 
@@ -169,7 +160,6 @@ public final class Relay implements Service {
         threads.start();
         membership.start();
         watcher.ifPresent(MembershipWatcher::start);
-        history.start();
         health.start();
         api.start();
         LOG.info(
@@ -228,7 +218,6 @@ public final class Relay implements Service {
         // Before the member proxies, whose end would otherwise cause an event for every lane.
         events.close();
         traffic.tap().close();
-        history.close();
         api.close();
         faults.ifPresent(FaultInjector::close);
         proxies.close();

@@ -3,6 +3,8 @@ package dev.rafthttp.relay;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.raftpb.MessageType;
@@ -13,6 +15,7 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.Direction;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.Traffic;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +44,7 @@ final class RelayStatus {
             String form,
             Optional<MemberId> local,
             String run,
+            List<Problem> problems,
             RaftStatus raft,
             List<MemberDocument> members,
             List<Unrouted> unrouted,
@@ -117,16 +121,19 @@ final class RelayStatus {
                 .map(each -> Counts.of(Optional.of(each.getKey()), each.getValue()))
                 .toList();
         Counts others = Counts.of(Optional.empty(), traffic.others());
+        RaftStatus raft = traffic.raft().status();
+        List<Unrouted> withoutRoute = unrouted.get();
         return new Document(
                 topology.cluster(),
                 topology.local().isPresent() ? "uplink" : "alone",
                 topology.local(),
                 run,
-                traffic.raft().status(),
+                problems(raft, withoutRoute),
+                raft,
                 membership.all().stream()
                         .map(member -> MemberDocument.of(member, topology))
                         .toList(),
-                unrouted.get(),
+                withoutRoute,
                 proxies.removed(),
                 sum(directions, others, Counts::decodeErrors),
                 sum(directions, others, Counts::corrupt),
@@ -134,6 +141,15 @@ final class RelayStatus {
                 directions,
                 others,
                 proxies.all().stream().map(OneProxy::of).toList());
+    }
+
+    private List<Problem> problems(RaftStatus raft, List<Unrouted> withoutRoute) {
+        Map<MemberId, String> names = new HashMap<>();
+        membership.all().forEach(member -> names.put(member.id(), member.name()));
+        Diagnosis diagnosis = new Diagnosis(member -> names.getOrDefault(member, member.toString()));
+        withoutRoute.forEach(member -> diagnosis.unrouted(member.id(), member.name(), member.reason()));
+        return diagnosis.problems(
+                raft, proxies.all().stream().map(MemberProxy::status).toList());
     }
 
     private static long sum(List<Counts> directions, Counts others, ToLongFunction<Counts> count) {

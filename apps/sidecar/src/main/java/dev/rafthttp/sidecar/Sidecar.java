@@ -11,8 +11,6 @@ import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.http.SnapshotRateApi;
-import dev.rafthttp.admin.metrics.History;
-import dev.rafthttp.admin.metrics.HistoryApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
@@ -45,7 +43,6 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.server.Handler;
@@ -55,13 +52,6 @@ import org.slf4j.LoggerFactory;
 /** A running sidecar, between a transport and the node. Started once, by one thread, which also closes it. */
 public final class Sidecar implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Sidecar.class);
-
-    /** The metrics whose history the dashboard shows. */
-    private static final Set<String> SHOWN = Set.of(
-            "rafthttp_sent_messages",
-            "rafthttp_received_messages",
-            "rafthttp_queued_messages",
-            "rafthttp_round_trip_seconds");
 
     private final SidecarOptions options;
     private final Folders folders;
@@ -78,7 +68,6 @@ public final class Sidecar implements Service {
     private final JettyRaftTransport transport;
     private final Outgoing outgoing;
     private final NodeLink link;
-    private final History history;
     private final Health health;
     private final ApiServer api;
     private final Drain drain;
@@ -162,7 +151,6 @@ public final class Sidecar implements Service {
                         options.limits().encoding(),
                         transport::refusedConnections,
                         transport::refusedRequests)));
-        history = metricsApi.history(SHOWN);
         health = new Health(transport::threads);
         Handler handler = new NodeApi(
                 outgoing,
@@ -192,7 +180,7 @@ public final class Sidecar implements Service {
                 options.token(),
                 options.nodeTls(),
                 around.apply(new ReaderLimit(
-                        options.limits().apiReaders(), new HistoryApi(history, handler), Tap.PATH, EventsApi.PATH)),
+                        options.limits().apiReaders(), handler, Tap.PATH, EventsApi.PATH)),
                 options.limits().apiConnections());
     }
 
@@ -242,7 +230,6 @@ public final class Sidecar implements Service {
             return transport;
         });
         link.start();
-        history.start();
         health.start();
         api.start();
         LOG.info(
@@ -314,7 +301,6 @@ public final class Sidecar implements Service {
         faults.ifPresent(FaultInjector::close);
         transport.close();
         tap.close();
-        history.close();
         api.close();
         folders.close();
     }

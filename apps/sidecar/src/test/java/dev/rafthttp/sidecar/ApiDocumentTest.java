@@ -195,8 +195,6 @@ class ApiDocumentTest extends SidecarFixture {
         assertThat(exercise("get /version", "/version")).isEqualTo(200);
         assertThat(exercise("get /metrics", "/metrics")).isEqualTo(200);
         assertThat(exercise("get /", "/")).isEqualTo(200);
-        assertThat(exercise("get /v1/history", "/v1/history")).isEqualTo(200);
-        assertThat(exercise("get /v1/history", "/v1/history?after=noon")).isEqualTo(400);
         assertThat(exercise("get /v1/events", "/v1/events")).isEqualTo(200);
         assertThat(exercise("get /v1/events", "/v1/events", frames, new byte[0], "Last-Event-ID", "x"))
                 .isEqualTo(400);
@@ -255,7 +253,6 @@ class ApiDocumentTest extends SidecarFixture {
                 "/version",
                 "/metrics",
                 "/v1/status",
-                "/v1/history",
                 "/v1/events",
                 "/v1/tap",
                 "/v1/faults",

@@ -191,7 +191,7 @@ class RelayDashboardIT {
             send(Relays.B, Relays.A, MessageType.MsgAppResp, 7, 1_500);
             send(Relays.C, Relays.A, MessageType.MsgAppResp, 7, 300);
         };
-        repeatUntil("#headline", "^member-c is 1,200 entries and .* behind$", lagging);
+        repeatUntil("#headline", "^member-c is behind by 1200 entries, .* s$", lagging);
         repeatUntil("#raft", "(?s)Leadermember-a.*Term7.*Commit index1,500.*Quorum3 of 3tolerates 1 failure", lagging);
         repeatUntil("#drawing .leader", "^member-a · leader$", lagging);
         repeatUntil("#followers [data-key=c]", "behind3001,200", lagging);
@@ -224,7 +224,7 @@ class RelayDashboardIT {
         members.get(D).close();
         Runnable campaign =
                 () -> List.of(Relays.B, Relays.C, D).forEach(to -> send(Relays.A, to, MessageType.MsgVote, 9, 0));
-        repeatUntil("#headline", "^No leader for .*s: member-c and member-d are unreachable$", campaign);
+        repeatUntil("#verdict", "(?s)No leader for .*No quorum.*member-c is unreachable.*member-d is unreachable", campaign);
         repeatUntil("#numbers", "[1-9][0-9,]* dropped", campaign);
 
         for (String lost : List.of("member-c", "member-d")) {
@@ -252,8 +252,7 @@ class RelayDashboardIT {
 
         members.get(Relays.A).addPeer(D, List.of(Relays.freeUrl()));
 
-        assertThat(visible("#headline")).hasText("d has no route");
-        assertThat(visible("#unrouted li")).containsText("PUT /v1/members/d");
+        assertThat(visible("#headline")).containsText("d cannot be routed: ");
         assertThat(browser.contentWidth()).isLessThanOrEqualTo(400);
         browser.screenshot("relay-400-unrouted");
     }

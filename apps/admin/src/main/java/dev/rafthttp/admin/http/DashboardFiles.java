@@ -44,7 +44,6 @@ final class DashboardFiles extends Handler.Wrapper {
             own("raft.js"),
             own("table.js"),
             own("tap.js"),
-            own("verdict.js"),
             own("words.js"),
             Map.entry("/dashboard/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
             Map.entry("/dashboard/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));

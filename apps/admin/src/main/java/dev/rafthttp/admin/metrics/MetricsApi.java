@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -63,15 +62,6 @@ public final class MetricsApi {
                 "Connections to the HTTP API that were closed because of a limit",
                 counts -> closed.forEach((reason, connections) -> counts.add(connections, reason)),
                 "reason"));
-    }
-
-    /**
-     * A history of some of these metrics, and of those of Raft that the dashboard shows.
-     *
-     * @param names without {@code _total}, as the library has them
-     */
-    public History history(Set<String> names) {
-        return new History(() -> registry.scrape(name -> names.contains(name) || RaftMetrics.SHOWN.contains(name)));
     }
 
     /** Handles a request. */

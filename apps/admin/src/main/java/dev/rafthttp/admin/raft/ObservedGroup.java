@@ -71,11 +71,13 @@ final class ObservedGroup {
      * The group at one moment.
      *
      * @param leader the last one, whatever the state
+     * @param hasLeader whether it still leads, as far as is known: silence alone does not end a term
      */
     record View(
             long id,
             State state,
             Optional<MemberId> leader,
+            boolean hasLeader,
             double silentSeconds,
             long term,
             long commit,
@@ -317,6 +319,7 @@ final class ObservedGroup {
                 id,
                 state,
                 Optional.ofNullable(leader),
+                leader != null && !steppedDown && state != State.LEADERLESS,
                 RaftStatus.seconds(Math.max(0, now - leaderHeardAt)),
                 state == State.LED ? leaderTerm : Math.max(leaderTerm, electionTerm),
                 commit,

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 
 /** Tells Prometheus what a {@link RaftObserver} knows, from one look at all groups per scrape. What is not known has no series. */
@@ -21,9 +20,6 @@ public final class RaftMetrics implements MultiCollector {
 
     private static final String COMMIT = "rafthttp_raft_commit_index";
     private static final String LAG = "rafthttp_raft_follower_lag_entries";
-
-    /** The metrics whose history the dashboard shows. */
-    public static final Set<String> SHOWN = Set.of(COMMIT, LAG);
 
     private static final String MEMBER = "member";
 

@@ -111,8 +111,8 @@ public final class RaftObserver {
         boolean hasCommit = group.commit() > 0;
         return new RaftStatus(
                 group.state(),
-                group.leader().filter(any -> isLed),
-                group.leader().filter(any -> !isLed),
+                group.leader().filter(any -> group.hasLeader()),
+                group.leader().filter(any -> !group.hasLeader()),
                 Optional.of(group.silentSeconds()).filter(any -> isKnown && !isLed),
                 Optional.of(group.term()).filter(term -> term > 0),
                 Optional.of(group.commit()).filter(any -> hasCommit),
@@ -143,7 +143,7 @@ public final class RaftObserver {
         Set<MemberId> connected = new TreeSet<>(voters);
         connected.retainAll(members.members());
         connected.removeAll(members.unreachable());
-        if (group.state() == State.LED) {
+        if (group.hasLeader()) {
             group.followers().stream()
                     .filter(follower -> !follower.responding())
                     .map(Follower::member)

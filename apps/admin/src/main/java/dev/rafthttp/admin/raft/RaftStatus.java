@@ -13,7 +13,7 @@ import java.util.Optional;
  * {@code followers} are about group 0. docs/reference/raft-status.md defines each field.
  *
  * @param lastLeader the leader before, while there is none
- * @param silentSeconds since the last message of a leader, while there is none
+ * @param silentSeconds since the last message of a leader, unless the state is {@code led}
  * @param elections of all groups, the newest first
  * @param outages the newest first
  * @param groups empty while no group other than 0 is known

@@ -1,6 +1,7 @@
 // The API of the process that served this dashboard: its documents and its streaming responses.
 
 const TOKEN = "rafthttp-token";
+const TIMEOUT_MILLIS = 10_000;
 const needsToken = document.querySelector('meta[name="token"]').content === "needed";
 
 /** The API wants a token, and has none or a wrong one. */
@@ -31,9 +32,14 @@ async function ask(path, headers, signal) {
   return response;
 }
 
-/** A document of the API. A response that takes longer than the patience counts as none. */
-export async function document_(path, patienceMillis = 10_000) {
-  return (await ask(path, {}, AbortSignal.timeout(patienceMillis))).json();
+/** A JSON document of the API. */
+export async function document_(path) {
+  return (await ask(path, {}, AbortSignal.timeout(TIMEOUT_MILLIS))).json();
+}
+
+/** The metrics, in Prometheus's text format. */
+export async function metrics() {
+  return (await ask("/metrics", {}, AbortSignal.timeout(TIMEOUT_MILLIS))).text();
 }
 
 /** Gives each line of a streaming response to a function, until the response ends or the signal aborts it. */

@@ -81,7 +81,7 @@ export class Chart {
     );
   }
 
-  /** The range up to now, or less if the process began later. */
+  /** The range up to now, or less if the page was opened later. */
   #period(range) {
     const now = Date.now() / 1000;
     const first = Math.min(this.#data[0][0] ?? now, now - 60);

@@ -1,19 +1,19 @@
 // The dashboard at "/": it shows the status, and asks for it again after each event and every second.
 
-import { NoToken, document_, events, useToken } from "./api.js";
+import { NoToken, document_, events, metrics, useToken } from "./api.js";
 import { Chart, PALETTE } from "./charts.js";
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { addEvent, forgetEvents, showEvents } from "./events.js";
 import { showLinks } from "./links.js";
-import { History, bytesOf, clusterOf } from "./model.js";
+import { History, WINDOW_SECONDS, bytesOf, clusterOf } from "./model.js";
 import { draw } from "./picture.js";
 import { showRaft } from "./raft.js";
 import { showTable, stated, text } from "./table.js";
 import { tap } from "./tap.js";
-import { headline } from "./verdict.js";
 import { bytes, count, duration, hasEnded, plural, progress, rate, reasons, saved, time } from "./words.js";
 
 const STATUS_MILLIS = 1000;
+const SAMPLE_MILLIS = 5000;
 
 /** The ID of another run, which asks for all events that are kept. */
 const ALL_EVENTS = "0000000000000000-0-0";
@@ -32,8 +32,22 @@ let lastNews;
 
 // What the dashboard shows.
 
+/** The headline while there is no problem. */
+function healthy({ members, self, raft, nameOf }) {
+  const others = members.length - (self ? 1 : 0);
+  if (others === 0) {
+    return ["", "There are no peers"];
+  }
+  const name = self ? "peers" : "members";
+  const all = `${others === 1 ? "The peer is" : others === 2 ? `Both ${name} are` : `All ${others} ${name} are`} connected`;
+  const led = raft.groups?.states.led;
+  const leaders = led > 1 ? `${count(led)} groups have a leader` : raft.leader && `${nameOf(raft.leader)} leads`;
+  return ["good", leaders ? `${leaders}, and ${all.toLowerCase()}` : all];
+}
+
 function showVerdict() {
-  const [state, words] = headline(cluster);
+  const [worst, ...others] = cluster.problems;
+  const [state, words] = worst ? [worst.severity === "critical" ? "bad" : "warn", worst.message] : healthy(cluster);
   mark($("verdict"), "data-state", state);
   write($("headline"), words);
   // A screen reader is told of news, and not of each second that passes.
@@ -41,13 +55,7 @@ function showVerdict() {
   mark($("headline"), "aria-live", news === lastNews ? "off" : "polite");
   lastNews = news;
   document.title = `${state === "bad" ? "● " : ""}${words} – rafthttp`;
-  children(
-    $("unrouted"),
-    cluster.unrouted ?? [],
-    (each) => each.id,
-    () => element("li"),
-    (item, each) => write(item, `${each.name}: ${each.reason}`),
-  );
+  children($("problems"), others, (each) => each.message, () => element("li"), (item, each) => write(item, each.message));
   const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
   const waiting = cluster.links.reduce((all, each) => all + each.waiting, 0);
   const dropped = cluster.links.reduce((all, each) => all + each.droppedSum, 0);
@@ -115,8 +123,6 @@ function selected() {
   return link;
 }
 
-const RANGE = 900;
-
 // The newest numbers are above them. Those of the last sample would differ.
 const raftCharts = { commits: new Chart("Committed", "entries/s", false), lag: new Chart("Lag", "entries", false) };
 $("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
@@ -124,9 +130,9 @@ $("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
 function showRaftCharts() {
   $("log").hidden = cluster.raft.commit === undefined;
   if (!$("log").hidden) {
-    raftCharts.commits.show("Committed", history.times, [{ name: "", values: history.commitRates(), colour: "blue" }], RANGE);
+    raftCharts.commits.show("Committed", history.times, [{ name: "", values: history.commitRates(), colour: "blue" }], WINDOW_SECONDS);
     const lags = cluster.members.map(({ id, name }, i) => ({ name, values: history.lags(id), colour: PALETTE[i % PALETTE.length] }));
-    raftCharts.lag.show("Lag", history.times, lags.filter(({ values }) => values.some((each) => each !== null)), RANGE);
+    raftCharts.lag.show("Lag", history.times, lags.filter(({ values }) => values.some((each) => each !== null)), WINDOW_SECONDS);
   }
 }
 
@@ -161,16 +167,16 @@ function showLink() {
   showTable($("lanes"), laneColumns(link), LANES.map((lane) => [lane, link.lanes[lane]]), ([name]) => name);
 
   const byType = (kind) => history.ratesByType(kind, link).map(({ type, rates }) => ({ name: type, values: rates }));
-  charts.sent.show(cluster.form === "relay" ? "Passed on" : `Sent to ${to}`, history.times, byType("sent"), RANGE);
+  charts.sent.show(cluster.form === "relay" ? "Passed on" : `Sent to ${to}`, history.times, byType("sent"), WINDOW_SECONDS);
   charts.received.element.hidden = !cluster.self;
   if (cluster.self) {
-    charts.received.show(`Received from ${to}`, history.times, byType("received"), RANGE);
+    charts.received.show(`Received from ${to}`, history.times, byType("received"), WINDOW_SECONDS);
   }
-  charts.waiting.show("Waiting", history.times, [{ name: "all lanes", values: history.values("waiting", link) }], RANGE);
+  charts.waiting.show("Waiting", history.times, [{ name: "all lanes", values: history.values("waiting", link) }], WINDOW_SECONDS);
   const trips = history.roundTrips(link);
   charts.trips.element.hidden = trips.every((each) => each === null);
   if (!charts.trips.element.hidden) {
-    charts.trips.show("Round trip", history.times, [{ name: "mean", values: trips, spans: true }], RANGE);
+    charts.trips.show("Round trip", history.times, [{ name: "mean", values: trips, spans: true }], WINDOW_SECONDS);
   }
 }
 
@@ -299,10 +305,8 @@ const statuses = new Repeated();
 async function watch() {
   const end = new AbortController();
   watching = end;
-  let interval = 5000;
   try {
     await refresh();
-    history.add(await document_(history.path));
     show();
     await Promise.race([
       events(seen, end.signal, () => live("good", "Live"), (...event) => {
@@ -315,10 +319,9 @@ async function watch() {
         await refresh();
         show();
       }),
-      new Repeated().run(end.signal, () => interval, async () => {
-        const news = await document_(history.path);
-        interval = news.intervalSeconds * 1000;
-        history.add(news);
+      // A rate needs two samples, so the first ones come faster.
+      new Repeated().run(end.signal, () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS), async () => {
+        history.add(await metrics());
       }),
     ]);
   } finally {

@@ -1,4 +1,4 @@
-// What GET /v1/status and GET /v1/history tell, in one form for a sidecar and for a relay.
+// What GET /v1/status and GET /metrics report, in one form for a sidecar and for a relay.
 
 import { withoutExceptions } from "./words.js";
 
@@ -90,7 +90,6 @@ function ofSidecar(status) {
     self: status.member,
     names,
     node: status.node,
-    removed: status.removed,
     links: status.peers.map((peer) => link(status.member, peer, null)),
   };
 }
@@ -102,7 +101,6 @@ function ofRelay(status) {
     form: "relay",
     self: null,
     local: status.local,
-    unrouted: status.unrouted,
     names: new Map(status.members.map((member) => [member.id, member.name])),
     links: status.proxies.flatMap((proxy) =>
       proxy.peers.map((peer) => link(proxy.member, peer, traffic.get(`${proxy.member}-${peer.id}`) ?? nothing)),
@@ -114,6 +112,7 @@ function ofRelay(status) {
 export function clusterOf(status) {
   const cluster = status.proxies ? ofRelay(status) : ofSidecar(status);
   cluster.raft = status.raft;
+  cluster.problems = status.problems;
   cluster.nameOf = (id) => cluster.names.get(id) || id;
   // Shorter IDs cannot be told from words and numbers.
   cluster.plain = (text) => withoutExceptions(text).replace(/\b[0-9a-f]{8,16}\b/g, cluster.nameOf);
@@ -157,42 +156,30 @@ const METRICS = {
   rafthttp_raft_follower_lag_entries: ["lag", "member"],
 };
 
-/** The samples of the last minutes, by link. The newest samples are added as they are made. */
+/** The period that the charts show. */
+export const WINDOW_SECONDS = 900;
+
+/** The samples of the last minutes, by link. Only this page keeps them. */
 export class History {
-  #windowMillis = 0;
   /** When each sample was made, in seconds, as uPlot wants it. */
   times = [];
   /** By link and kind, the values by message type, or by "" where there is none. */
   #values = new Map();
 
-  /** The path that asks for everything after the newest sample. */
-  get path() {
-    return this.last ? `/v1/history?after=${this.last}` : "/v1/history";
-  }
-
   clear() {
-    this.last = undefined;
     this.times = [];
     this.#values.clear();
   }
 
-  add(document) {
-    this.#windowMillis = document.windowSeconds * 1000;
-    if (document.times.length === 0) {
-      return;
-    }
-    const before = this.times.length;
-    this.last = document.times.at(-1);
-    this.times.push(...document.times.map((time) => Date.parse(time) / 1000));
-    for (const { metric, labels, values } of document.series) {
+  /** Adds a sample: the response to GET /metrics. The labels of the metrics above need no escapes. */
+  add(metrics) {
+    const at = this.times.push(Date.now() / 1000) - 1;
+    for (const [, metric, pairs = "", value] of metrics.matchAll(/^(rafthttp_\w+)(?:\{(.*)\})? (\S+)$/gm)) {
       const [kind, ...ends] = METRICS[metric] ?? [];
       if (kind) {
+        const labels = Object.fromEntries([...pairs.matchAll(/(\w+)="([^"]*)"/g)].map((pair) => pair.slice(1)));
         const row = this.#row(`${kind} ${ends.map((end) => labels[end]).join("-")}`, labels.type ?? "");
-        values.forEach((value, i) => {
-          if (value !== null) {
-            row[before + i] = (row[before + i] ?? 0) + value;
-          }
-        });
+        row[at] = (row[at] ?? 0) + Number(value);
       }
     }
     this.#forget();
@@ -207,7 +194,7 @@ export class History {
   }
 
   #forget() {
-    const oldest = this.times.at(-1) - this.#windowMillis / 1000;
+    const oldest = this.times.at(-1) - WINDOW_SECONDS;
     const old = this.times.findIndex((time) => time >= oldest);
     this.times.splice(0, old);
     for (const [key, rows] of this.#values) {

@@ -245,7 +245,8 @@ class RaftObserverTest extends ObserverFixture {
         pass(11_000);
 
         assertThat(observer.status().state()).isEqualTo(State.QUIET);
-        assertThat(observer.status().leader()).isEmpty();
+        assertThat(observer.status().leader()).contains(A);
+        assertThat(observer.status().quorum().orElseThrow().connected()).isEqualTo(3);
     }
 
     @Test

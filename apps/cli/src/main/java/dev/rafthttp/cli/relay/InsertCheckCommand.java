@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code rafthttp insert check}: asks a relay until its status has no {@link InsertionCheck#problems}, or the time is over. */
+/** {@code rafthttp insert check}: asks a relay until its status passes the {@link InsertionCheck}, or the time is up. */
 @Command(
         name = "check",
         description = "Checks that all streams between the members pass a relay, and says what to do if not.",
@@ -71,19 +71,19 @@ public final class InsertCheckCommand implements Callable<Integer> {
             logs.apply(new LogNames());
             do {
                 result = ask(client);
-            } while (!result.problems().isEmpty()
+            } while (!result.passed()
                     && System.nanoTime() - start < nanos
                     && !stop.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS));
         }
         result.lines().forEach(out::println);
-        return result.problems().isEmpty() ? 0 : 1;
+        return result.passed() ? 0 : 1;
     }
 
     private static InsertionCheck ask(TapClient client) throws InterruptedException {
         try {
             return InsertionCheck.of(client.status());
         } catch (CannotRunException e) {
-            return new InsertionCheck("", List.of("there is no status of a relay: " + e.getMessage()));
+            return new InsertionCheck(false, List.of("there is no status of a relay: " + e.getMessage()));
         }
     }
 }

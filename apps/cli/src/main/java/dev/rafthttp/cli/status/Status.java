@@ -1,28 +1,26 @@
 package dev.rafthttp.cli.status;
 
+import dev.rafthttp.admin.diagnosis.Problem;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the command reads of {@code GET /v1/status}, whose names these are. A sidecar has {@code member}, {@code node} and
- * {@code peers}; a relay has {@code proxies}, {@code directions} and {@code unrouted}.
+ * What the command reads of {@code GET /v1/status}, whose names these are. A sidecar has {@code member} and
+ * {@code peers}; a relay has {@code directions}.
  */
 record Status(
         String cluster,
+        List<Problem> problems,
         Raft raft,
         @Nullable String member,
-        @Nullable Node node,
         @Nullable List<Peer> peers,
         @Nullable String local,
-        @Nullable List<Proxy> proxies,
-        @Nullable List<Direction> directions,
-        @Nullable List<Unrouted> unrouted) {
+        @Nullable List<Direction> directions) {
 
     record Raft(
             String state,
             @Nullable String leader,
-            double silentSeconds,
             @Nullable Long term,
             @Nullable Long commit,
             double commitsPerSecond,
@@ -45,21 +43,13 @@ record Status(
             long term,
             long campaigns) {}
 
-    record Groups(Map<String, Integer> states, List<Follower> mostLag) {}
+    record Groups(Map<String, Integer> states) {}
 
-    record Node(boolean attached) {}
-
-    record Peer(String id, @Nullable Link link, Map<String, Lane> lanes) {}
-
-    record Link(boolean slow) {}
+    record Peer(String id, Map<String, Lane> lanes) {}
 
     record Lane(long sent, Map<String, Long> dropped) {}
-
-    record Proxy(String member, List<Peer> peers) {}
 
     record Direction(String to, Map<String, Counts> types) {}
 
     record Counts(long out, Map<String, Long> dropped) {}
-
-    record Unrouted(String name, String reason) {}
 }

@@ -5,9 +5,9 @@ import com.google.gson.JsonObject;
 import dev.rafthttp.cli.status.Status.Election;
 import dev.rafthttp.cli.status.Status.Follower;
 import dev.rafthttp.cli.status.Status.Lane;
-import dev.rafthttp.cli.status.Status.Peer;
 import dev.rafthttp.cli.status.Status.Quorum;
 import dev.rafthttp.cli.tap.MemberNames;
+import dev.rafthttp.internal.util.LogText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -22,20 +22,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The status of a sidecar or relay as text for a terminal. What the status does not show is left out. */
 final class StatusReport {
-    /** A follower that is behind for less catches up by itself. The dashboard has the same limit. */
-    private static final int LAG_SECONDS = 5;
-
     private final Status status;
     private final Status.Raft raft;
     private final MemberNames names;
-    private final boolean isRemoved;
 
     /** @param json the response to {@code GET /v1/status} */
     StatusReport(JsonObject json) {
         status = new Gson().fromJson(json, Status.class);
         raft = status.raft();
         names = MemberNames.of(json);
-        isRemoved = status.member() != null && json.has("removed");
     }
 
     String text() {
@@ -53,42 +48,10 @@ final class StatusReport {
                 : name(raft.leader()) + " leads, and no member is unreachable";
     }
 
-    /** What is wrong, the most important first. */
     List<String> problems() {
-        List<String> all = new ArrayList<>();
-        if (isRemoved) {
-            all.add("This member has been removed from the cluster");
-        }
-        if (raft.state().equals("leaderless")) {
-            all.add("No leader for " + seconds(raft.silentSeconds()));
-        }
-        if (raft.quorum() != null && raft.quorum().tolerates() < 0) {
-            all.add("No quorum");
-        }
-        if (raft.groups() != null && raft.groups().states().getOrDefault("leaderless", 0) > 0) {
-            all.add("Groups without a leader: " + raft.groups().states().get("leaderless"));
-        }
-        each(status.unrouted()).forEach(it -> all.add(it.name() + " has no route: " + it.reason()));
-        raft.unreachable().forEach(id -> all.add(name(id) + " is unreachable"));
-        names.byId().keySet().stream().filter(this::isMute).forEach(id -> all.add(name(id) + " does not respond"));
-        Stream.concat(
-                        raft.followers().stream(),
-                        each(raft.groups() == null ? null : raft.groups().mostLag()))
-                .filter(it -> it.lagSeconds() >= LAG_SECONDS)
-                .max(Comparator.comparingDouble(Follower::lagSeconds))
-                .ifPresent(worst -> all.add(name(worst.member()) + " is behind by " + lag(worst)));
-        Stream.concat(each(status.peers()), each(status.proxies()).flatMap(proxy -> proxy.peers().stream()))
-                .filter(peer -> peer.link() != null && peer.link().slow())
-                .map(Peer::id)
-                .distinct()
-                .forEach(id -> all.add("The link to " + name(id) + " is slow"));
-        if (status.node() != null && !status.node().attached()) {
-            all.add("No Raft node is attached to this sidecar");
-        }
-        if (raft.state().equals("quiet") && raft.groups() == null) {
-            all.add("No message from a leader for " + seconds(raft.silentSeconds()));
-        }
-        return all;
+        return status.problems().stream()
+                .map(problem -> LogText.oneLine(problem.message()))
+                .toList();
     }
 
     private List<List<String>> facts() {

@@ -62,7 +62,7 @@ public final class TapClient implements AutoCloseable {
     public JsonObject status() throws InterruptedException {
         try (Reader body = new InputStreamReader(http.get("/v1/status", Map.of()), StandardCharsets.UTF_8)) {
             if (JsonParser.parseReader(body) instanceof JsonObject status
-                    && status.has("raft")
+                    && status.has("problems")
                     && (status.has("peers") || status.has("members"))) {
                 return status;
             }

@@ -60,21 +60,20 @@ class InsertionTest {
                 .withMessageContaining(why);
     }
 
-    @Test
-    void shouldNameEachProblemOnceWhenMembersAreUnroutedOrBypassTheRelay() {
-        String half = "{msgapp: {attached: false}, message: {attached: true}}";
-        InsertionCheck check = InsertionCheck.of(
-                JsonParser.parseString("""
-                {members: [{id: a1, name: a}, {id: b1, name: b}, {id: c1, name: c}], corrupt: 2,
-                 unrouted: [{id: c1, name: c, reason: why}],
-                 proxies: [{member: a1, peers: [{id: b1, lanes: %s}, {id: c1, lanes: %s}]}]}
-                """.formatted(half, half)).getAsJsonObject());
+    @ParameterizedTest
+    @CsvSource({
+        "unrouted, false, the message",
+        "unreachable, false, the message",
+        "stream_detached, false, the message",
+        "no_leader, true, 'all 2 members are routed, and all 4 streams pass this relay'"
+    })
+    void shouldFailOnlyWhenAProblemConcernsRouting(String kind, boolean passed, String firstLine) {
+        InsertionCheck check = InsertionCheck.of(JsonParser.parseString("""
+                {problems: [{kind: %s, message: 'the message'}],
+                 members: [{}, {}], proxies: [{peers: [{}]}, {peers: [{}]}]}
+                """.formatted(kind)).getAsJsonObject());
 
-        assertThat(check.lines())
-                .map(problem -> problem.lines().findFirst().orElseThrow())
-                .containsExactly(
-                        "c cannot be routed: why",
-                        "the streams from a to b do not pass the relay",
-                        "0 posts and 2 streams could not be decoded; the relay's log names their senders");
+        assertThat(check.passed()).isEqualTo(passed);
+        assertThat(check.lines()).startsWith(firstLine);
     }
 }

@@ -7,19 +7,19 @@ import org.junit.jupiter.api.Test;
 
 /** The text for the status of a relay. {@code TapCommandTest} asks a real sidecar, and the relay's page a real relay. */
 class StatusReportTest {
-    private static StatusReport report(String raft) {
+    private static StatusReport report(String problems, String raft) {
         return new StatusReport(JsonParser.parseString("""
-                {cluster: cafe, form: alone, removed: [], proxies: [], raft: {%s},
+                {cluster: cafe, problems: [%s], raft: {%s},
                  members: [{id: '3', name: c}, {id: '1', name: a}, {id: '2', name: b}],
                  directions: [
                    {from: '1', to: '2', types: {MsgApp: {out: 70, dropped: {}}, MsgHeartbeat: {out: 5, dropped: {}}}},
                    {from: '1', to: '3', types: {MsgApp: {out: 9, dropped: {queue_full: 4, unreachable: 2}}}}]}
-                """.formatted(raft)).getAsJsonObject());
+                """.formatted(problems, raft)).getAsJsonObject());
     }
 
     @Test
     void shouldNameTheLeaderAndTheLagWhenAFollowerIsPaused() {
-        StatusReport report = report("""
+        StatusReport report = report("{message: 'c does not respond'}, {message: 'c is behind by 360 entries, 12 s'}", """
                 state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 30.2, unreachable: [],
                 quorum: {voters: 3, needed: 2, connected: 2, tolerates: 0},
                 followers: [{member: '2', responding: true, match: 900, lagEntries: 0, lagSeconds: 0},
@@ -46,19 +46,8 @@ class StatusReportTest {
     }
 
     @Test
-    void shouldBeginWithTheMissingLeaderWhenTwoMembersAreDown() {
-        StatusReport report = report("""
-                state: leaderless, silentSeconds: 12, unreachable: ['2', '3'], followers: [], elections: [],
-                quorum: {voters: 3, needed: 2, connected: 1, tolerates: -1}
-                """);
-
-        assertThat(report.problems())
-                .containsExactly("No leader for 12 s", "No quorum", "b is unreachable", "c is unreachable");
-    }
-
-    @Test
     void shouldClaimNothingWhenNoMessageHasPassed() {
-        StatusReport report = report("state: unknown, unreachable: [], followers: [], elections: []");
+        StatusReport report = report("", "state: unknown, unreachable: [], followers: [], elections: []");
 
         assertThat(report.problems()).isEmpty();
         assertThat(report.text()).contains("leader   not known").doesNotContain("term", "quorum");

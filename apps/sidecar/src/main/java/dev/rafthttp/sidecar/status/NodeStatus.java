@@ -6,6 +6,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.raft.RaftObserver;
@@ -44,6 +46,7 @@ public final class NodeStatus {
             ClusterId cluster,
             Optional<RemovalStatus> removed,
             String run,
+            List<Problem> problems,
             RaftStatus raft,
             Node node,
             Map<Integer, Long> refused,
@@ -96,14 +99,22 @@ public final class NodeStatus {
      */
     public Object whole(Map<Integer, Long> refused) {
         TransportStatus status = transport.status();
+        RaftStatus observed = raft.status();
+        Node node = node();
+        Diagnosis diagnosis = new Diagnosis(member -> names.find(member).orElseGet(member::toString));
+        status.removed().ifPresent(diagnosis::removed);
+        if (!node.attached()) {
+            diagnosis.noNode();
+        }
         return new Document(
                 status.member(),
                 names.find(status.member()),
                 status.cluster(),
                 status.removed(),
                 events.run(),
-                raft.status(),
-                node(),
+                diagnosis.problems(observed, List.of(status)),
+                observed,
+                node,
                 refused,
                 refusedConnections.get(),
                 refusedPeerRequests.get(),

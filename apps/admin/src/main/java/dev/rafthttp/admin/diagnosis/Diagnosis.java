@@ -1,0 +1,168 @@
+package dev.rafthttp.admin.diagnosis;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.RemovalStatus;
+import dev.rafthttp.TransportStatus;
+import dev.rafthttp.admin.raft.RaftStatus;
+import dev.rafthttp.admin.raft.RaftStatus.State;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Derives the problems of a sidecar or relay from its status at one moment. Not thread-safe. */
+public final class Diagnosis {
+    /** A follower that lags for less catches up by itself. The alert RafthttpFollowerLags has the same threshold. */
+    private static final double MAX_LAG_SECONDS = 5;
+
+    private final Function<MemberId, String> names;
+    private final Map<Kind, List<String>> found = new EnumMap<>(Kind.class);
+
+    /** Members with a problem that explains why their links are down. */
+    private final Set<MemberId> lost = new HashSet<>();
+
+    /** In order of urgency. */
+    private enum Kind {
+        REMOVED(true),
+        NO_LEADER(true),
+        NO_QUORUM(true),
+        UNROUTED(true),
+        LEADERLESS_GROUPS(true),
+        UNREACHABLE(true),
+        UNRESPONSIVE(true),
+        LAG(false),
+        STREAM_DETACHED(false),
+        SLOW_LINK(false),
+        NO_NODE(false),
+        LEADER_SILENT(false);
+
+        private final boolean critical;
+
+        Kind(boolean critical) {
+            this.critical = critical;
+        }
+    }
+
+    /** @param names gives the name by which a message refers to a member */
+    public Diagnosis(Function<MemberId, String> names) {
+        this.names = names;
+    }
+
+    /** A peer has reported that the sidecar's member was removed. */
+    public void removed(RemovalStatus removal) {
+        add(Kind.REMOVED, "This member has been removed from the cluster, according to " + name(removal.toldBy()));
+    }
+
+    /** No node takes the sidecar's messages. */
+    public void noNode() {
+        add(Kind.NO_NODE, "No Raft node is attached to this sidecar");
+    }
+
+    /** The relay has no route to a member of its cluster. */
+    public void unrouted(MemberId member, String name, String reason) {
+        lost.add(member);
+        add(Kind.UNROUTED, (name.isEmpty() ? member : name) + " cannot be routed: " + reason);
+    }
+
+    /** Adds the problems of Raft and of the links, and returns all, the most urgent first. Call it once. */
+    public List<Problem> problems(RaftStatus raft, List<TransportStatus> transports) {
+        checkLeader(raft);
+        checkMembers(raft);
+        checkLag(raft);
+        transports.forEach(transport -> transport.peers().forEach(peer -> checkLink(transport.member(), peer)));
+        List<Problem> problems = new ArrayList<>();
+        found.forEach((kind, messages) -> messages.forEach(message -> problems.add(
+                new Problem(kind.name().toLowerCase(Locale.ROOT), kind.critical ? "critical" : "warning", message))));
+        return problems;
+    }
+
+    private void checkLeader(RaftStatus raft) {
+        String silence = seconds(raft.silentSeconds().orElse(0.0));
+        if (raft.state() == State.LEADERLESS) {
+            add(Kind.NO_LEADER, "No leader for " + silence);
+        } else if (raft.state() == State.QUIET && raft.groups().isEmpty()) {
+            add(Kind.LEADER_SILENT, "No message from a leader for " + silence);
+        }
+        raft.quorum()
+                .filter(quorum -> quorum.tolerates() < 0)
+                .ifPresent(quorum -> add(
+                        Kind.NO_QUORUM,
+                        "No quorum: " + quorum.connected() + " of " + quorum.voters() + " voters connected"));
+        int leaderless = raft.groups()
+                .map(groups -> groups.states().getOrDefault(State.LEADERLESS, 0))
+                .orElse(0);
+        if (leaderless > 0) {
+            add(Kind.LEADERLESS_GROUPS, leaderless + (leaderless == 1 ? " group has" : " groups have") + " no leader");
+        }
+    }
+
+    private void checkMembers(RaftStatus raft) {
+        for (MemberId member : raft.unreachable()) {
+            if (lost.add(member)) {
+                add(Kind.UNREACHABLE, name(member) + " is unreachable");
+            }
+        }
+        for (RaftStatus.Follower follower : raft.followers()) {
+            if (raft.leader().isPresent() && !follower.responding() && !lost.contains(follower.member())) {
+                add(Kind.UNRESPONSIVE, name(follower.member()) + " does not respond");
+            }
+        }
+    }
+
+    /** Only the worst lag, because one slow member can lag in thousands of groups. */
+    private void checkLag(RaftStatus raft) {
+        Stream<RaftStatus.Lag> single = raft.followers().stream()
+                .map(follower -> new RaftStatus.Lag(
+                        "0",
+                        follower.member(),
+                        follower.lagEntries().orElse(0L),
+                        follower.lagSeconds().orElse(0.0)));
+        Stream.concat(single, raft.groups().stream().flatMap(groups -> groups.mostLag().stream()))
+                .filter(lag -> lag.lagSeconds() >= MAX_LAG_SECONDS)
+                .max(Comparator.comparingDouble(RaftStatus.Lag::lagSeconds))
+                .ifPresent(lag -> add(
+                        Kind.LAG,
+                        name(lag.member()) + " is behind by " + lag.lagEntries() + " entries, "
+                                + seconds(lag.lagSeconds())
+                                + (lag.group().equals("0") ? "" : ", in group " + lag.group())));
+    }
+
+    private void checkLink(MemberId from, PeerStatus peer) {
+        if (peer.remote() || lost.contains(from) || lost.contains(peer.id())) {
+            return;
+        }
+        String link = "from " + name(from) + " to " + name(peer.id());
+        List<Lane> detached = Stream.of(Lane.MSGAPP, Lane.MESSAGE)
+                .filter(lane -> !Objects.requireNonNull(peer.lanes().get(lane)).attached())
+                .toList();
+        if (detached.size() == 1) {
+            add(Kind.STREAM_DETACHED, "The " + detached.get(0).label() + " stream " + link + " is detached");
+        } else if (!detached.isEmpty()) {
+            add(Kind.STREAM_DETACHED, "Both streams " + link + " are detached");
+        } else if (peer.link().filter(LinkStatus::slow).isPresent()) {
+            add(Kind.SLOW_LINK, "The link " + link + " is slow");
+        }
+    }
+
+    private void add(Kind kind, String message) {
+        found.computeIfAbsent(kind, any -> new ArrayList<>()).add(message);
+    }
+
+    private String name(MemberId member) {
+        return names.apply(member);
+    }
+
+    private static String seconds(double seconds) {
+        return String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%.0f s", seconds);
+    }
+}

@@ -1,0 +1,90 @@
+package dev.rafthttp.admin.raft;
+
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
+import static dev.rafthttp.raftpb.MessageType.MsgVote;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.admin.diagnosis.Problem;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The problems that follow from observed messages and links. */
+class DiagnosisTest extends ObserverFixture {
+    private final Diagnosis diagnosis = new Diagnosis(MemberId::toString);
+
+    private List<String> problems() {
+        return diagnosis.problems(observer.status(), List.of()).stream()
+                .map(Problem::message)
+                .toList();
+    }
+
+    @Test
+    void shouldFindNothingWhenAllFollowersRespond() {
+        commit(0, A, 2, 5, B, C);
+
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void shouldPutTheMostUrgentFirstWhenTwoMembersAreDown() {
+        commit(0, B, 2, 5, A, C);
+        setLinks(B, false);
+        setLinks(C, false);
+        pass(12_000);
+        observer.heard(A);
+        diagnosis.noNode();
+
+        assertThat(problems())
+                .containsExactly(
+                        "No leader for 12 s",
+                        "No quorum: 1 of 3 voters connected",
+                        "b is unreachable",
+                        "c is unreachable",
+                        "No Raft node is attached to this sidecar");
+    }
+
+    @Test
+    void shouldReportTheLagWhenAFollowerIsPaused() {
+        commit(0, A, 2, 5, B, C);
+        commit(0, A, 2, 9, B);
+        pass(6_000);
+        commit(0, A, 2, 10, B);
+
+        assertThat(problems()).containsExactly("c does not respond", "c is behind by 5 entries, 6.0 s");
+    }
+
+    @Test
+    void shouldCountGroupsWhenTheyHaveNoLeader() {
+        send(7, A, B, message(MsgVote, 1));
+        send(8, A, B, message(MsgVote, 1));
+
+        assertThat(problems()).containsExactly("2 groups have no leader");
+    }
+
+    @Test
+    void shouldReportOnlyTheMissingRouteWhenAMemberIsUnreachableBecauseOfIt() {
+        setLinks(C, false);
+        diagnosis.unrouted(C, "carl", "it has no target");
+
+        assertThat(diagnosis.problems(observer.status(), List.of()))
+                .containsExactly(new Problem("unrouted", "critical", "carl cannot be routed: it has no target"));
+    }
+
+    /** As in the sidecar tutorial, where a person sends one heartbeat and asks for the status some time later. */
+    @ParameterizedTest
+    @ValueSource(longs = {3, 11, 3_600})
+    void shouldKeepTheLeaderAndReportNoQuorumWhileAHeartbeatStaysUnanswered(long seconds) {
+        send(A, B, message(MsgHeartbeat, 7));
+        send(A, C, message(MsgHeartbeat, 7));
+        pass(seconds * 1_000);
+
+        assertThat(observer.status().leader()).contains(A);
+        assertThat(observer.status().term()).contains(7L);
+        assertThat(problems())
+                .startsWith("No quorum: 1 of 3 voters connected", "b does not respond", "c does not respond");
+    }
+}
