@@ -1680,7 +1680,6 @@ components:
         - leader-append-only
         - log-matching
         - leader-completeness
-        - commit-index
         - current-term
     Observation:
       description: A message, and what it says about its sender.

@@ -67,8 +67,7 @@ public final class Relay implements Service {
     public Relay(LogNames names, RelayOptions options, Consumer<Message> watch) {
         this.options = options;
         folders = new Folders("the relay of cluster " + options.topology().cluster());
-        safety =
-                new SafetyWatch(options.experiment(), options.topology().local().isEmpty(), log);
+        safety = new SafetyWatch(options.experiment(), log);
         traffic = new Traffic(
                 metrics::of,
                 new Tap(routed -> {

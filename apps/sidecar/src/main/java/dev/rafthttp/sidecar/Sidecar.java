@@ -90,7 +90,7 @@ public final class Sidecar implements Service {
         inbox = new NodeInbox(options.limits().heap().queueBytes());
         folders = new Folders("the sidecar of member " + options.member());
         EventLog log = new EventLog();
-        safety = new SafetyWatch(options.experiment(), false, log);
+        safety = new SafetyWatch(options.experiment(), log);
         tap = new Tap(safety::saw);
         raft = new RaftObserver(Optional.of(options.member()));
         NodeEvents told = new NodeEvents(log, options.member(), options.names());

@@ -9,29 +9,23 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Checks Raft's safety properties in the messages that members send. It needs only the messages, in the order in which
- * somebody between the members sees them.
+ * Checks Raft's safety properties in the messages that members send.
  *
- * <p>A message states facts about its sender that stay true, such as "I led term 7". The checker remembers these facts, and
- * finds those that contradict each other. So it does not matter how late a message is, how often it is sent, and which
- * messages are lost. Facts that are forgotten, because memory is bounded, only let a violation pass. Two properties need an
- * order in time: that a term and a commit index do not go back. For these, the checker assumes that no message is
- * overtaken by one that its sender sent {@value #LATENESS_MILLIS} ms later on the same way.
+ * <p>A message states facts about its sender that stay true, such as "I led term 7". A violation is a contradiction
+ * between such facts. No rule depends on the time or order of messages, or on the absence of one, so loss, delay,
+ * duplication and reordering cannot cause a false alarm. Facts that are forgotten, because memory is bounded, only let
+ * a violation pass.
  *
- * <p>Show it what members send, before any fault is added. Any thread. Guarded by its own lock.
+ * <p>Show it messages as members sent them, before anything alters them. Any thread. Guarded by its own lock.
  */
 public final class SafetyChecker {
     /** How many of the newest entries are compared, if nothing else is said. They take 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
-    /** More than any connection between members is silent for before it is closed. */
-    static final long LATENESS_MILLIS = 10_000;
-
     /** A further group takes the place of the one that has been silent longest. */
     static final int MAX_GROUPS = 16_384;
 
     private final int entries;
-    private final boolean seesAll;
     private final Consumer<SafetyViolation> listener;
 
     // All of the following is guarded by this.
@@ -47,23 +41,21 @@ public final class SafetyChecker {
      * Creates a checker that knows nothing yet.
      *
      * @param entries how many of the newest log entries to compare, at least
-     * @param seesAll whether it sees the messages between all members, and not only those of one member
      * @param listener is told of each violation, on the thread that showed the message, without a lock
      */
-    public SafetyChecker(int entries, boolean seesAll, Consumer<SafetyViolation> listener) {
+    public SafetyChecker(int entries, Consumer<SafetyViolation> listener) {
         if (entries <= 0) {
             throw new IllegalArgumentException("entries is " + entries + ", expected more than 0");
         }
         this.entries = entries;
-        this.seesAll = seesAll;
         this.listener = listener;
-        this.single = new GroupChecker(GroupChecker.Memory.large(entries), seesAll, violations);
+        this.single = new GroupChecker(GroupChecker.Memory.large(entries), violations);
     }
 
     /**
      * Checks a message of no group.
      *
-     * @param timeMillis when it was seen, in milliseconds since 1970. The clock must not jump
+     * @param timeMillis when it was seen, in milliseconds since 1970; only used in reports
      */
     public void saw(Message message, long timeMillis) {
         saw(Envelope.NO_GROUP, message, timeMillis);
@@ -102,7 +94,7 @@ public final class SafetyChecker {
             if (groups.size() == MAX_GROUPS) {
                 groups.remove(groups.keySet().iterator().next());
             }
-            checker = new GroupChecker(GroupChecker.Memory.SMALL, seesAll, violations);
+            checker = new GroupChecker(GroupChecker.Memory.SMALL, violations);
             groups.put(group, checker);
         }
         return checker;
@@ -119,7 +111,7 @@ public final class SafetyChecker {
      */
     public synchronized void forget() {
         violations = new Violations();
-        single = new GroupChecker(GroupChecker.Memory.large(entries), seesAll, violations);
+        single = new GroupChecker(GroupChecker.Memory.large(entries), violations);
         groups.clear();
         messages = 0;
     }

@@ -14,9 +14,7 @@ public enum SafetyProperty {
     LOG_MATCHING,
     /** A committed entry is in the logs of the leaders of all later terms. */
     LEADER_COMPLETENESS,
-    /** A leader's commit index does not go back, and there is an entry at it. */
-    COMMIT_INDEX,
-    /** A member's term does not go back, not even when the member restarts. */
+    /** A member has no entry of a term that it has not reached, which would show that its term went back. */
     CURRENT_TERM;
 
     /** The name in JSON and in metrics, such as {@code election-safety}. */

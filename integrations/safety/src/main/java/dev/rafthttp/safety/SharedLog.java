@@ -1,7 +1,8 @@
 package dev.rafthttp.safety;
 
-import dev.rafthttp.raftpb.MessageType;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,22 +17,25 @@ final class SharedLog {
     /** In the place of a term that is not known. */
     static final long UNKNOWN = -1;
 
+    /** More than any Raft group has members. */
+    private static final int MAX_RECEIVERS = 64;
+
     /** An entry in the log of a leader, as a message shows it. */
-    record Shown(Term leader, Seen seen, Links.Link link, long index, long term, int checksum, long previousTerm) {}
+    record Shown(Term leader, Seen seen, long index, long term, int checksum, long previousTerm) {}
 
     /**
      * What an entry usually has in common with the one before it.
      *
      * @param leader the newest that has shown it, or the one in whose term it was known to be committed first
-     * @param link of the message that showed it
-     * @param type of that message
+     * @param seen the first message of its kind that showed an entry of this origin; each entry has its own time
      */
-    record Origin(Term leader, long term, long previousTerm, Links.Link link, MessageType type) {
+    record Origin(Term leader, long term, long previousTerm, Seen seen) {
         boolean isOf(Shown entry, long itsPreviousTerm) {
             return leader == entry.leader()
                     && term == entry.term()
                     && previousTerm == itsPreviousTerm
-                    && type == entry.seen().type();
+                    && seen.type() == entry.seen().type()
+                    && seen.from() == entry.seen().from();
         }
 
         boolean isCommitted(long index) {
@@ -68,6 +72,9 @@ final class SharedLog {
     private final int segmentSize;
     private final @Nullable Segment[] ring;
 
+    /** By receiver, the origin of the last entry that was new. Sharing it keeps an entry at 16 bytes. */
+    private final Map<Long, Origin> recentOrigins = new HashMap<>();
+
     /** Nearly all entries are in the segment of the entry before. To find another one takes a division. */
     private @Nullable Segment latest;
 
@@ -96,9 +103,21 @@ final class SharedLog {
     }
 
     private void keep(Segment segment, int at, Shown entry) {
-        segment.origins[at] = entry.link().origin(entry, entry.previousTerm());
+        segment.origins[at] = origin(entry, entry.previousTerm());
         segment.checksums[at] = entry.checksum();
         segment.timesMillis[at] = entry.seen().timeMillis();
+    }
+
+    private Origin origin(Shown entry, long previousTerm) {
+        Origin origin = recentOrigins.get(entry.seen().to());
+        if (origin == null || !origin.isOf(entry, previousTerm)) {
+            if (recentOrigins.size() == MAX_RECEIVERS) {
+                recentOrigins.clear();
+            }
+            origin = new Origin(entry.leader(), entry.term(), previousTerm, entry.seen());
+            recentOrigins.put(entry.seen().to(), origin);
+        }
+        return origin;
     }
 
     /** The segment of an index, or null if it is older than what is kept. */
@@ -152,10 +171,10 @@ final class SharedLog {
                     "the entry before it has term " + entry.previousTerm());
         }
         if (entry.leader().number() > known.leader().number() && !known.isCommitted(entry.index())) {
-            segment.origins[at] = entry.link().origin(entry, previousTerm);
+            segment.origins[at] = origin(entry, previousTerm);
             segment.timesMillis[at] = entry.seen().timeMillis();
         } else if (previousTerm != known.previousTerm()) {
-            segment.origins[at] = new Origin(known.leader(), known.term(), previousTerm, known.link(), known.type());
+            segment.origins[at] = new Origin(known.leader(), known.term(), previousTerm, known.seen());
         }
     }
 
@@ -206,13 +225,8 @@ final class SharedLog {
             String what,
             String before,
             String now) {
-        Links.Link link = known.link();
-        Seen first = new Seen(
-                knownMillis,
-                known.type(),
-                link.from(),
-                link.to(),
-                known.leader().number());
+        Seen like = known.seen();
+        Seen first = new Seen(knownMillis, like.type(), like.from(), like.to(), like.term());
         violations.add(
                 property,
                 entry.leader().number(),

@@ -15,9 +15,6 @@ final class Term {
     private final Map<Long, Vote> votes = new HashMap<>();
     private @Nullable Seen leader;
 
-    /** Whether the leader's election was seen, and no change of members has begun since the last committed entry. */
-    private boolean hasSteadyMembers;
-
     private long commit;
 
     Term(long number) {
@@ -68,24 +65,6 @@ final class Term {
 
     private static String vote(long voter, long candidate) {
         return "a vote for " + (voter == candidate ? "itself" : Long.toHexString(candidate));
-    }
-
-    /** The election of this term is seen from its beginning. */
-    void beginsWith(boolean steadyMembers) {
-        hasSteadyMembers = steadyMembers && leader == null;
-    }
-
-    /** The leader has shown an entry that changes the members. */
-    void changesMembers() {
-        hasSteadyMembers = false;
-    }
-
-    /**
-     * Whether a commit index that the leader tells a member proves that another member has the entry. That is so if there
-     * were several voters since the election, the receiver among them.
-     */
-    boolean needsOthersToCommit(Seen seen) {
-        return hasSteadyMembers && votes.containsKey(seen.to());
     }
 
     /** Entries up to this index are known to be committed in this term. */

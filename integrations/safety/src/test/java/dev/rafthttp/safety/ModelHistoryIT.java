@@ -2,11 +2,15 @@ package dev.rafthttp.safety;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Seed;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The checker sees random histories of a small Raft: of a correct one, and of ones with an error. */
@@ -17,7 +21,7 @@ class ModelHistoryIT {
 
     private static List<SafetyViolation> check(long seed, Mutation mutation, long messages) {
         List<SafetyViolation> violations = new ArrayList<>();
-        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, true, violations::add);
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, violations::add);
         new RaftModel(seed, mutation, checker::saw).run(messages);
         assertThat(checker.report().messages()).isPositive();
         if (mutation == Mutation.NONE) {
@@ -32,6 +36,34 @@ class ModelHistoryIT {
             assertThat(check(seed, Mutation.NONE, MESSAGES))
                     .as(Seed.howToRepeat(seed))
                     .isEmpty();
+        }
+    }
+
+    /** An overloaded observer misses messages, and sees others late: here by up to the whole history. */
+    @ParameterizedTest
+    @CsvSource({"0.0, 3600000", "0.5, 0", "0.5, 60000", "0.95, 3600000"})
+    void shouldFindNothingWhateverTheObserverMissesOrSeesLate(double loss, long maxDelayMillis) {
+        record Observed(Message message, long timeMillis) {}
+        for (long seed = SEED; seed < SEED + HISTORIES; seed++) {
+            Random random = new Random(seed);
+            List<Observed> history = new ArrayList<>();
+            new RaftModel(seed, Mutation.NONE, (message, timeMillis) -> {
+                        if (random.nextDouble() >= loss) {
+                            history.add(new Observed(message, timeMillis + random.nextLong(maxDelayMillis + 1)));
+                        }
+                    })
+                    .run(MESSAGES);
+            history.sort(Comparator.comparingLong(Observed::timeMillis));
+            List<SafetyViolation> violations = new ArrayList<>();
+            SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, violations::add);
+
+            for (Observed observed : history) {
+                checker.saw(observed.message(), observed.timeMillis());
+                // A group has little memory, so facts are also forgotten and learned again.
+                checker.saw(7, observed.message(), observed.timeMillis());
+            }
+
+            assertThat(violations).as(Seed.howToRepeat(seed)).isEmpty();
         }
     }
 

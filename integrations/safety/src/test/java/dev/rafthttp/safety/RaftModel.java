@@ -19,7 +19,6 @@ final class RaftModel {
     private static final int MEMBERS = 5;
     private static final long TICK_MILLIS = 100;
 
-    /** Less than what the checker assumes. */
     private static final int MAX_LATENESS_MILLIS = 9_000;
 
     private record Event(long timeMillis, long number, Runnable action) {}

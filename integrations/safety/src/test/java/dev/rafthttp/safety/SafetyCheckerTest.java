@@ -21,10 +21,10 @@ class SafetyCheckerTest {
     private static final long A = 0xa;
     private static final long B = 0xb;
     private static final long C = 0xc;
-    private static final long LONG_AFTER = 3 * SafetyChecker.LATENESS_MILLIS;
+    private static final long LONG_AFTER = 60_000;
 
     private final List<SafetyViolation> violations = new ArrayList<>();
-    private final SafetyChecker checker = new SafetyChecker(10_000, true, violations::add);
+    private final SafetyChecker checker = new SafetyChecker(10_000, violations::add);
     private long nowMillis = 1_000_000;
 
     private void saw(Message.Builder message) {
@@ -267,26 +267,11 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindACommitIndexThatWentBackWhenItIsOfTheSameTerm() {
+    void shouldFindNothingWhenALowerCommitIndexArrivesLate() {
         saw(append(A, B, 2, 9, 2).setCommit(9));
         nowMillis += LONG_AFTER;
         saw(append(A, B, 2, 9, 2).setCommit(9));
         saw(append(A, B, 2, 9, 2).setCommit(8));
-
-        shouldHaveFound(
-                SafetyProperty.COMMIT_INDEX,
-                "the commit index of member a, the leader of term 2, went back from 9 to 8");
-    }
-
-    @Test
-    void shouldFindNothingWhenACommitIndexIsLateOrOfAnotherTermOrInAHeartbeat() {
-        saw(append(A, B, 2, 9, 2).setCommit(9));
-        saw(append(A, B, 2, 8, 2).setCommit(8));
-        nowMillis += LONG_AFTER;
-        // What the follower has.
-        saw(heartbeat(A, B, 2, 5));
-        saw(append(A, B, 4, 9, 2).setCommit(8));
-        saw(append(A, C, 4, 9, 2).setCommit(7));
 
         assertThat(violations).isEmpty();
     }
@@ -299,61 +284,21 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindACommitIndexWhenNobodyGotTheEntry() {
+    void shouldFindNothingWhenTheAppendOfACommittedEntryWasNotSeen() {
         elect(A, 2, B, C);
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(3));
 
-        shouldHaveFound(
-                SafetyProperty.COMMIT_INDEX,
-                "member a, the leader of term 2, committed entry 3, which it has sent to nobody");
-    }
-
-    @Test
-    void shouldFindNothingWhenACommittedEntryWasSentToAnother() {
-        elect(A, 2, B, C);
-        saw(append(A, B, 2, 1, 1, entry(2, 2, "x"), entry(3, 2, "y")).setCommit(1));
-        saw(append(A, C, 2, 1, 1, entry(2, 2, "x")).setCommit(3));
-
         assertThat(violations).isEmpty();
     }
 
     @Test
-    void shouldFindNothingWhenALeaderMayCommitAlone() {
-        elect(A, 2, B);
-        Entry removal = entry(2, 2, "only a").toBuilder()
-                .setType(EntryType.EntryConfChange)
-                .build();
-        saw(append(A, B, 2, 1, 1, removal).setCommit(1));
-        saw(append(A, B, 2, 2, 2).setCommit(9));
-
-        assertThat(violations).isEmpty();
-    }
-
-    @Test
-    void shouldFindNothingWhenTheElectionWasNotSeen() {
-        saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(9));
-
-        assertThat(violations).isEmpty();
-    }
-
-    @Test
-    void shouldFindNothingWhenOnlyTheMessagesOfOneMemberAreSeen() {
-        SafetyChecker ofOneMember = new SafetyChecker(10_000, false, violations::add);
-        ofOneMember.saw(vote(A, B, 2).build(), nowMillis);
-        ofOneMember.saw(grant(B, A, 2).build(), nowMillis);
-        ofOneMember.saw(append(A, B, 2, 1, 1).setCommit(9).build(), nowMillis);
-
-        assertThat(violations).isEmpty();
-    }
-
-    @Test
-    void shouldFindATermThatWentBackWhenAMemberRestarted() {
+    void shouldFindNothingWhenALowerTermArrivesLate() {
         saw(message(MessageType.MsgAppResp, A, B, 7));
         nowMillis += LONG_AFTER;
         saw(message(MessageType.MsgAppResp, A, B, 7));
         saw(vote(A, B, 3));
 
-        shouldHaveFound(SafetyProperty.CURRENT_TERM, "the term of member a went back from 7 to 3");
+        assertThat(violations).isEmpty();
     }
 
     @Test
@@ -370,22 +315,6 @@ class SafetyCheckerTest {
 
         shouldHaveFound(
                 SafetyProperty.CURRENT_TERM, "the term of member a went back to 6: its log has an entry of term 7");
-    }
-
-    @Test
-    void shouldFindNothingWhenLowerTermsAreLateOrOfAppendsOrPreVotes() {
-        saw(message(MessageType.MsgPreVote, A, B, 8));
-        saw(message(MessageType.MsgAppResp, A, B, 7));
-        // From a post that took longer.
-        saw(message(MessageType.MsgHeartbeatResp, A, B, 6));
-        nowMillis += LONG_AFTER;
-        saw(message(MessageType.MsgAppResp, A, B, 7));
-        // The append lane was held up, and the one to another member as well.
-        saw(append(A, B, 5, 1, 1));
-        saw(message(MessageType.MsgAppResp, A, C, 6));
-        saw(message(MessageType.MsgProp, A, B, 0));
-
-        assertThat(violations).isEmpty();
     }
 
     @Test
@@ -448,7 +377,7 @@ class SafetyCheckerTest {
 
     @Test
     void shouldSayWhatIsExpectedWhenItShallKeepNothing() {
-        assertThatThrownBy(() -> new SafetyChecker(0, true, violations::add))
+        assertThatThrownBy(() -> new SafetyChecker(0, violations::add))
                 .hasMessage("entries is 0, expected more than 0");
     }
 

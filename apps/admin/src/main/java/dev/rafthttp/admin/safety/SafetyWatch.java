@@ -16,7 +16,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
@@ -42,23 +41,17 @@ public final class SafetyWatch {
     private final EventLog.Buffer events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
 
-    /** The checker needs a clock that does not jump. */
-    private final long startMillis = System.currentTimeMillis();
-
-    private final long startNanos = System.nanoTime();
-
     /**
      * @param experiment whether anything is checked
-     * @param seesAll whether the messages between all members pass, and not only those of one member
      * @param log receives the events
      */
-    public SafetyWatch(Experiment experiment, boolean seesAll, EventLog log) {
+    public SafetyWatch(Experiment experiment, EventLog log) {
         events = log.keepingAll();
         for (SafetyProperty property : SafetyProperty.values()) {
             counts.put(property, new LongAdder());
         }
         checker = experiment.checksSafety()
-                ? Optional.of(new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, seesAll, this::violated))
+                ? Optional.of(new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, this::violated))
                 : Optional.empty();
         if (checker.isPresent()) {
             LOG.info("Raft's safety is checked in the messages that pass");
@@ -68,11 +61,7 @@ public final class SafetyWatch {
     /** Checks a message that passes. Does not block. */
     public void saw(Routed routed) {
         if (checker.isPresent()) {
-            checker.get()
-                    .saw(
-                            routed.group(),
-                            routed.message(),
-                            startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+            checker.get().saw(routed.group(), routed.message(), System.currentTimeMillis());
         }
     }
 
@@ -99,10 +88,6 @@ public final class SafetyWatch {
     public List<Collector> metrics(List<Collector> others) {
         List<Collector> all = new ArrayList<>(others);
         all.addAll(checker.map(checked -> List.of(
-                        Collectors.counter(
-                                "rafthttp_safety_checked_messages_total",
-                                "Messages in which Raft's safety properties were checked",
-                                () -> checked.report().messages()),
                         Collectors.counter(
                                 "rafthttp_safety_violations_total",
                                 "Violations of Raft's safety properties",

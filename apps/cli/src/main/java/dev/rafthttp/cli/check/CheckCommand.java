@@ -58,8 +58,7 @@ public final class CheckCommand implements Callable<Integer> {
     public Integer call() {
         log.check(errors);
         errors.throwIfAny();
-        // Messages may be missing, so nothing is concluded from what is not there.
-        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, false, out::println);
+        SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, out::println);
         for (String file : files) {
             try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {
                 TraceReader.read(
