@@ -1,5 +1,5 @@
-# Alerts for sidecars, relays and programs that embed the library. docs/guides/operations.md says what to do about each.
-# Change the values to those of your cluster. They assume an election timeout of 1 s and a scrape every 15 s.
+# Alerts for sidecars, relays and embedded transports. Runbook: docs/guides/operations.md.
+# The thresholds assume an election timeout of 1 s and a scrape interval of 15 s.
 groups:
   - name: rafthttp
     rules:
@@ -9,7 +9,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not respond to Prometheus"
+          summary: Target is down.
+          description: "{{ $labels.instance }} has been unreachable for scrapes for more than 1 minute."
 
       - alert: RafthttpNoLeader
         expr: rafthttp_raft_groups{state="leaderless"} > 0
@@ -17,7 +18,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} sees no leader in {{ $value }} Raft group(s)"
+          summary: Raft group has no leader.
+          description: "{{ $labels.instance }} sees {{ $value }} Raft groups without a leader."
 
       - alert: RafthttpNoFailureTolerated
         expr: rafthttp_raft_tolerated_failures <= 0
@@ -25,7 +27,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "As {{ $labels.instance }} sees it, the cluster has no voter to spare"
+          summary: Cluster cannot tolerate another failure.
+          description: >-
+            {{ $labels.instance }} sees no spare voter. The next member failure will cause a loss of quorum.
 
       - alert: RafthttpFollowerLags
         expr: rafthttp_raft_follower_lag_seconds > 5
@@ -33,7 +37,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Member {{ $labels.member }} is {{ $value | humanizeDuration }} behind its leader"
+          summary: Follower is lagging.
+          description: "Member {{ $labels.member }} is {{ $value | humanizeDuration }} behind the leader."
 
       - alert: RafthttpElectionsFrequent
         expr: >-
@@ -42,7 +47,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has seen more than 4 elections per group in 15 minutes"
+          summary: High number of leader elections.
+          description: >-
+            {{ $labels.instance }} has seen {{ $value | humanize }} elections within the last 15 minutes, more than 4
+            per group.
 
       - alert: RafthttpNoMajority
         expr: >-
@@ -52,7 +60,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Member {{ $labels.Local }} reaches too few peers for a majority"
+          summary: Member is connected to an insufficient number of peers.
+          description: "Member {{ $labels.Local }} cannot reach a majority of the cluster."
 
       - alert: RafthttpPeerInactive
         expr: etcd_network_active_peers{job="rafthttp"} == 0
@@ -60,7 +69,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Member {{ $labels.Local }} cannot reach member {{ $labels.Remote }}"
+          summary: Peer is unreachable.
+          description: "Member {{ $labels.Local }} cannot reach peer {{ $labels.Remote }}."
 
       - alert: RafthttpStreamDetached
         expr: >-
@@ -71,15 +81,18 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: >-
-            Member {{ $labels.local }} reaches member {{ $labels.peer }}, but has no {{ $labels.lane }} stream to it
+          summary: Stream to an active peer is down.
+          description: "Member {{ $labels.local }} has no {{ $labels.lane }} stream to active peer {{ $labels.peer }}."
 
       - alert: RafthttpStreamsUnsteady
         expr: sum by (instance, local, peer) (increase(rafthttp_closed_streams_total[10m])) > 10
         labels:
           severity: warning
         annotations:
-          summary: "Streams from member {{ $labels.local }} to member {{ $labels.peer }} close again and again"
+          summary: Streams are flapping.
+          description: >-
+            {{ $value | humanize }} streams from member {{ $labels.local }} to peer {{ $labels.peer }} closed within the
+            last 10 minutes.
 
       - alert: RafthttpRoundTripsLong
         expr: >-
@@ -89,7 +102,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One of 100 responses of member {{ $labels.To }} takes longer than {{ $value | humanizeDuration }}"
+          summary: Peer round-trip time is high.
+          description: >-
+            99th percentile of the round-trip time to peer {{ $labels.To }} is {{ $value | humanizeDuration }} on
+            {{ $labels.instance }}.
 
       - alert: RafthttpPeerSlow
         expr: rafthttp_peer_slow == 1
@@ -97,7 +113,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Messages from member {{ $labels.local }} to member {{ $labels.peer }} take longer than usual"
+          summary: Peer latency is above its baseline.
+          description: "Messages from member {{ $labels.local }} to peer {{ $labels.peer }} are slower than usual."
 
       - alert: RafthttpQueueLong
         expr: rafthttp_queued_messages > 1000
@@ -105,9 +122,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: >-
-            {{ $value }} messages wait on the {{ $labels.lane }} lane from member {{ $labels.local }} to member
-            {{ $labels.peer }}
+          summary: Send queue is filling up.
+          description: >-
+            {{ $value }} messages are queued on the {{ $labels.lane }} lane from member {{ $labels.local }} to peer
+            {{ $labels.peer }}.
 
       - alert: RafthttpMessagesDropped
         expr: >-
@@ -117,9 +135,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: >-
-            Member {{ $labels.local }} drops messages {{ $labels.direction }} member {{ $labels.peer }}
-            ({{ $labels.reason }})
+          summary: Messages are being dropped.
+          description: >-
+            Member {{ $labels.local }} is dropping {{ $value | humanize }} messages per second {{ $labels.direction }}
+            peer {{ $labels.peer }} ({{ $labels.reason }}).
 
       - alert: RafthttpClocksDiffer
         expr: abs(rafthttp_clock_difference_seconds) > 1
@@ -127,21 +146,28 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The clocks of members {{ $labels.local }} and {{ $labels.peer }} differ by {{ $value }} s"
+          summary: Clock skew detected.
+          description: >-
+            The clocks of member {{ $labels.local }} and peer {{ $labels.peer }} differ by
+            {{ $value | humanizeDuration }}.
 
       - alert: RafthttpSnapshotsFail
         expr: increase(etcd_network_snapshot_send_failures{job="rafthttp"}[15m]) > 2
         labels:
           severity: warning
         annotations:
-          summary: "Snapshots to member {{ $labels.To }} fail"
+          summary: Snapshot transfers are failing.
+          description: "{{ $value | humanize }} snapshots to peer {{ $labels.To }} failed within the last 15 minutes."
 
       - alert: RafthttpImpersonation
         expr: increase(rafthttp_impersonations_total[5m]) > 0
         labels:
           severity: critical
         annotations:
-          summary: "Somebody speaks in the name of member {{ $labels.peer }} without its certificate"
+          summary: Peer certificate does not match the member ID.
+          description: >-
+            {{ $labels.instance }} rejected requests that claimed to be from peer {{ $labels.peer }} without its
+            certificate.
 
       - alert: RafthttpConnectionsRefused
         expr: sum by (instance, reason) (rate(rafthttp_refused_connections_total[5m])) > 1
@@ -149,7 +175,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} closes connections because of a limit ({{ $labels.reason }})"
+          summary: Connection limit reached.
+          description: >-
+            {{ $labels.instance }} is rejecting {{ $value | humanize }} connections per second ({{ $labels.reason }}).
 
       - alert: RafthttpFailure
         expr: >-
@@ -159,14 +187,18 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Member {{ $labels.local }} failed to handle messages to or from member {{ $labels.peer }}"
+          summary: Message processing is failing.
+          description: >-
+            Member {{ $labels.local }} had {{ $value | humanize }} stream or callback failures with peer
+            {{ $labels.peer }} within the last 10 minutes.
 
       - alert: RafthttpChecksumMismatch
         expr: sum by (instance, local, peer) (increase(rafthttp_checksum_mismatches_total[10m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "Bytes from member {{ $labels.peer }} to member {{ $labels.local }} were altered on their way"
+          summary: Data was corrupted in transit.
+          description: "Member {{ $labels.local }} detected checksum mismatches in data from peer {{ $labels.peer }}."
 
       - alert: RafthttpHeapFull
         expr: >-
@@ -176,7 +208,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The heap of {{ $labels.instance }} is {{ $value | humanizePercentage }} full after a collection"
+          summary: JVM heap is almost full.
+          description: >-
+            The old generation of {{ $labels.instance }} is {{ $value | humanizePercentage }} full after garbage
+            collection.
 
       - alert: RafthttpNodeDetached
         expr: rafthttp_node_attached == 0
@@ -184,7 +219,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No node reads the messages of the sidecar {{ $labels.instance }}"
+          summary: Sidecar has no Raft node.
+          description: "No Raft node is attached to sidecar {{ $labels.instance }}."
 
       - alert: RafthttpNodeSlow
         expr: rafthttp_node_backpressured_messages > 0
@@ -192,14 +228,17 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The node of the sidecar {{ $labels.instance }} takes messages more slowly than they come"
+          summary: Raft node is not keeping up.
+          description: >-
+            Sidecar {{ $labels.instance }} is applying backpressure to its peers because its node reads too slowly.
 
       - alert: RafthttpSafetyViolated
         expr: rafthttp_safety_violations_total > 0
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} has seen a violation of Raft's {{ $labels.property }}"
+          summary: Raft safety property violated.
+          description: "{{ $labels.instance }} has detected a violation of {{ $labels.property }}."
 
       - alert: RafthttpMemberUnrouted
         expr: rafthttp_relay_unrouted_members > 0
@@ -207,7 +246,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The relay {{ $labels.instance }} cannot route {{ $value }} of its cluster's members"
+          summary: Relay cannot route a member.
+          description: "Relay {{ $labels.instance }} has no route to {{ $value }} members of its cluster."
 
       - alert: RafthttpRelayDrops
         expr: >-
@@ -217,6 +257,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: >-
-            The relay {{ $labels.instance }} drops messages from member {{ $labels.from }} to member {{ $labels.to }}
-            ({{ $labels.reason }})
+          summary: Relay is dropping messages.
+          description: >-
+            Relay {{ $labels.instance }} is dropping {{ $value | humanize }} messages per second from member
+            {{ $labels.from }} to member {{ $labels.to }} ({{ $labels.reason }}).
