@@ -5,12 +5,9 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.rafthttp.testkit.Checkout;
-import java.lang.module.ModuleFinder;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -41,19 +38,6 @@ enum ShippedModule {
     ShippedModule(String folder, ShippedModule... uses) {
         this.classes = Checkout.resolve(folder).resolve("target/classes");
         this.uses = List.of(uses);
-    }
-
-    String artifactId() {
-        return "rafthttp-" + name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    /** Whether every user may use a package of this module. Without a descriptor, all are exported. */
-    boolean exports(String packageName) {
-        return !Files.exists(classes.resolve("module-info.class"))
-                || ModuleFinder.of(classes).findAll().stream()
-                        .flatMap(module -> module.descriptor().exports().stream())
-                        .anyMatch(export ->
-                                !export.isQualified() && export.source().equals(packageName));
     }
 
     /** This module, and all that it may use. */
