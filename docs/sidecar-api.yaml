@@ -428,7 +428,7 @@ paths:
       summary: Get the snapshot data of a received MsgSnap, by the term and index in its metadata.
       description: |
         Later snapshot data of the same term and index replaces this one at once. A response that has begun continues with the earlier
-        one. The `ETag` is strong, for `If-Range` and `If-None-Match`. A request for several ranges gets the whole.
+        one. The `ETag` is strong, for `If-Range`. A request for several ranges gets the whole.
       parameters:
         - $ref: "#/components/parameters/Range"
         - name: If-Range
@@ -436,20 +436,11 @@ paths:
           description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
           schema:
             type: string
-        - name: If-None-Match
-          in: header
-          description: Respond with 304 if the snapshot data has one of these `ETag`s.
-          schema:
-            type: string
-        - $ref: "#/components/parameters/IfModifiedSince"
-        - $ref: "#/components/parameters/IfUnmodifiedSince"
       responses:
         "200":
           $ref: "#/components/responses/SnapshotData"
         "206":
           $ref: "#/components/responses/Range"
-        "304":
-          $ref: "#/components/responses/NoBody"
         "400":
           $ref: "#/components/responses/Error"
         "401":
@@ -460,8 +451,6 @@ paths:
           $ref: "#/components/responses/Error"
         "405":
           $ref: "#/components/responses/NotAllowed"
-        "412":
-          $ref: "#/components/responses/Error"
         "416":
           description: The range is outside of the snapshot data.
           headers:
@@ -479,14 +468,10 @@ paths:
       summary: The response of GET, without the body.
       parameters:
         - $ref: "#/components/parameters/Range"
-        - $ref: "#/components/parameters/IfModifiedSince"
-        - $ref: "#/components/parameters/IfUnmodifiedSince"
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
         "206":
-          $ref: "#/components/responses/NoBody"
-        "304":
           $ref: "#/components/responses/NoBody"
         "400":
           $ref: "#/components/responses/NoBody"
@@ -497,8 +482,6 @@ paths:
         "404":
           $ref: "#/components/responses/NoBody"
         "405":
-          $ref: "#/components/responses/NoBody"
-        "412":
           $ref: "#/components/responses/NoBody"
         "416":
           $ref: "#/components/responses/NoBody"
@@ -546,20 +529,11 @@ paths:
           description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
           schema:
             type: string
-        - name: If-None-Match
-          in: header
-          description: Respond with 304 if the snapshot data has one of these `ETag`s.
-          schema:
-            type: string
-        - $ref: "#/components/parameters/IfModifiedSince"
-        - $ref: "#/components/parameters/IfUnmodifiedSince"
       responses:
         "200":
           $ref: "#/components/responses/SnapshotData"
         "206":
           $ref: "#/components/responses/Range"
-        "304":
-          $ref: "#/components/responses/NoBody"
         "400":
           $ref: "#/components/responses/Error"
         "401":
@@ -570,8 +544,6 @@ paths:
           $ref: "#/components/responses/Error"
         "405":
           $ref: "#/components/responses/NotAllowed"
-        "412":
-          $ref: "#/components/responses/Error"
         "416":
           description: The range is outside of the snapshot data.
           headers:
@@ -589,14 +561,10 @@ paths:
       summary: The response of GET, without the body.
       parameters:
         - $ref: "#/components/parameters/Range"
-        - $ref: "#/components/parameters/IfModifiedSince"
-        - $ref: "#/components/parameters/IfUnmodifiedSince"
       responses:
         "200":
           $ref: "#/components/responses/NoBody"
         "206":
-          $ref: "#/components/responses/NoBody"
-        "304":
           $ref: "#/components/responses/NoBody"
         "400":
           $ref: "#/components/responses/NoBody"
@@ -607,8 +575,6 @@ paths:
         "404":
           $ref: "#/components/responses/NoBody"
         "405":
-          $ref: "#/components/responses/NoBody"
-        "412":
           $ref: "#/components/responses/NoBody"
         "416":
           $ref: "#/components/responses/NoBody"
@@ -1039,18 +1005,6 @@ components:
       schema:
         type: string
         examples: [bytes=0-1048575]
-    IfModifiedSince:
-      name: If-Modified-Since
-      in: header
-      schema:
-        type: string
-        examples: ["Sun, 06 Nov 1994 08:49:37 GMT"]
-    IfUnmodifiedSince:
-      name: If-Unmodified-Since
-      in: header
-      schema:
-        type: string
-        examples: ["Sun, 06 Nov 1994 08:49:37 GMT"]
   responses:
     NoBody:
       description: The status, without a body.

@@ -42,7 +42,7 @@ func (c *Client[M]) SendSnapshotFile(ctx context.Context, message M, name string
 	return c.SendGroupSnapshotFile(ctx, Envelope[M]{Message: message}, name)
 }
 
-// SendGroupSnapshotFile is SendSnapshotFile in a group. It waits while the sidecar has too many files of groups open.
+// SendGroupSnapshotFile is SendSnapshotFile in a group. It waits while the sidecar has too many snapshots pending.
 func (c *Client[M]) SendGroupSnapshotFile(ctx context.Context, snapshot Envelope[M], name string) error {
 	return c.sendSnapshot(ctx, snapshot, func(frame []byte) error {
 		for {

@@ -1,11 +1,8 @@
 package dev.rafthttp;
 
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.AsyncSnapshotData;
-import java.io.InputStream;
+import dev.rafthttp.spi.SnapshotSource;
 import java.net.URI;
-import java.nio.channels.SeekableByteChannel;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -60,61 +57,30 @@ public interface RaftTransport extends AutoCloseable {
     void sendAll(List<Envelope> envelopes);
 
     /**
-     * Sends a snapshot with its data, on connections of its own; etcd's {@code SendSnapshot}. Does not block. It waits in a queue while
-     * the configured number of snapshots is being sent, and keeps to the {@linkplain #setSnapshotRate rate limit}.
+     * Sends a snapshot with its data, on connections of its own; etcd's {@code SendSnapshot}. Does not block. A group
+     * sends one snapshot at a time to a peer, within the {@linkplain #setSnapshotRate rate limit}; further ones wait.
      *
-     * <p>To a peer of {@link Dialect#PUSH} it goes as a resumable upload: in parts with checksums, and after any failure from the last
-     * byte that the peer has stored. That holds too if the same data is sent again later under the same term and index, also by
-     * another process of this member. To any other peer it goes as etcd's single request.
+     * <p>To a peer of {@link Dialect#PUSH} it goes as a resumable upload: in parts with checksums, and after any
+     * failure from the last byte that the peer has stored. That holds too if the same data is sent again later under
+     * the same term and index, also by another process of this member. To any other peer it goes as etcd's single
+     * request, which can carry only group 0.
      *
-     * <p>The result is reported with {@link RaftCallback#reportSnapshot}, exactly once. A failure is also reported with
-     * {@link RaftCallback#reportUnreachable}. The snapshot fails in these cases:
+     * <p>The result is reported with {@link RaftCallback#reportSnapshot}, exactly once. The snapshot fails if:
      *
      * <ul>
-     *   <li>the peer cannot be reached at first, refuses it, or makes no progress for the configured snapshot timeout;
-     *   <li>the peer is unknown, paused or removed, or eight snapshots to it are already queued or being sent;
+     *   <li>the peer cannot be reached at first, rejects it, or makes no progress for the snapshot timeout;
+     *   <li>the peer is unknown, paused or removed;
+     *   <li>8 snapshots of the group, or 4,096 in all, are already queued or being sent to the peer;
      *   <li>the data cannot be read, or the transport is closed.
      * </ul>
      *
-     * @param message a MsgSnap to the member in its {@code to} field
-     * @param data read from position 0 to its present size, by one thread at a time, and always closed. It must not change meanwhile
-     * @return completed when the peer has stored the snapshot data and its Raft has taken the message, or exceptionally with
-     *     a {@link RaftTransportException}. In both cases {@code data} has been closed. Completed on one of the
-     *     transport's threads
+     * @param snapshot a MsgSnap
+     * @param data such as {@code SnapshotSource.of(file)}
+     * @return completed on one of the transport's threads when the peer has stored the data and its Raft has taken the
+     *     message, or exceptionally with a {@link RaftTransportException}. In both cases {@code data} has been closed
      * @throws IllegalArgumentException if the message has another type. {@code data} is then not closed
      */
-    CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data);
-
-    /**
-     * Sends a snapshot whose data is a file, as {@link #sendSnapshot(Message, SeekableByteChannel)} does. The file is opened before
-     * this method returns, so on POSIX systems it may be deleted afterwards.
-     */
-    CompletionStage<Void> sendSnapshot(Message message, Path data);
-
-    /**
-     * Sends a snapshot whose data can be read only once, as {@link #sendSnapshot(Message, SeekableByteChannel)} does. It is resumed in
-     * the same way, but cannot begin again: if the peer loses what it had stored, or has other data under the same term and index,
-     * the snapshot fails, and the next one begins at byte 0.
-     *
-     * @param data it may be closed while a read blocks; the read should then end. The snapshot fails if the data does not have
-     *     {@code size} bytes. Data that arrives over a network can be an {@link AsyncSnapshotData}, for which no thread waits
-     * @param size in bytes, or -1 if it is unknown. The peer can then not tell in advance whether it fits on its disk
-     * @throws IllegalArgumentException if the message has another type, or {@code size} is below -1
-     */
-    CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size);
-
-    /**
-     * Sends the snapshot of a group, as {@link #sendSnapshot(Message, SeekableByteChannel)} does, with these differences. It goes only as
-     * an upload, to a peer that has groups enabled. Up to 4,096 snapshots to one peer may wait, eight of each group;
-     * peers take turns. The result is reported with {@link RaftCallback#reportSnapshot(Envelope, SnapshotStatus)} only.
-     */
-    CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data);
-
-    /** Sends the snapshot of a group from a file, as {@link #sendSnapshot(Message, Path)} does. */
-    CompletionStage<Void> sendSnapshot(Envelope snapshot, Path data);
-
-    /** Sends the snapshot of a group from a stream, as {@link #sendSnapshot(Message, InputStream, long)} does. */
-    CompletionStage<Void> sendSnapshot(Envelope snapshot, InputStream data, long size);
+    CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
 
     /**
      * Limits the bytes per second of all snapshots that this transport sends, together. It applies at once, also to those under way.

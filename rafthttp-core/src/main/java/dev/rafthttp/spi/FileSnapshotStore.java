@@ -1,283 +1,193 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * Keeps the data of each snapshot in a file of one directory, readable by its owner only. Any thread; a directory belongs to one store.
+ * Keeps the data of each received snapshot in a file of one directory, readable by its owner only, and then gives the
+ * message to Raft. Thread-safe; a directory belongs to one store.
  *
- * <p>Data is received under a temporary name, forced to the disk and then renamed, so that a file under its final name
- * is whole. A later one of the same term and index replaces it; whoever reads the earlier goes on reading that. No complete
- * file is removed but by {@link #delete}.
- *
- * <p>Snapshots do not fill the disk, which Raft's log may need: those that would take the last part of it, or go beyond a
- * quota of the directory, are refused.
+ * <p>A file under its final name is complete and durable. Only {@link #delete} removes it. Later data of the same
+ * group, term and index replaces it, while those who read the earlier data go on reading that. Because Raft may be
+ * about to read a file, only its sender or the leader of a later term may replace it.
  */
-public final class FileSnapshotStore implements SnapshotStore {
-    private static final String TEMPORARY_PREFIX = "receiving-";
-    private static final String TEMPORARY_SUFFIX = ".tmp";
+public final class FileSnapshotStore implements SnapshotReceiver {
+    private static final HexFormat HEX = HexFormat.of();
     private static final Pattern NAME =
             Pattern.compile("(?:group-([0-9a-f]{16})-)?([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
-    private static final int BUFFER_BYTES = 64 << 10;
 
-    /** How much is written before the free space is looked at again. */
-    private static final long BETWEEN_LOOKS = 4 << 20;
+    /** Files whose senders are remembered: more than arrive while Raft reads one of them. */
+    private static final int MAX_SENDERS = 1024;
 
-    /** How much is written between two syncs, so that little is left for the end. */
-    private static final long BETWEEN_SYNCS = 64 << 20;
-
-    /** What stays free on the disk: a twentieth, or this. */
-    private static final long MOST_KEPT_FREE = 1 << 30;
-
-    private static final int SHARE_KEPT_FREE = 20;
-
-    private final Path folder;
+    private final Path directory;
     private final long maxBytes;
-    private final long group;
 
-    /** As {@link #FileSnapshotStore(Path, long)}, without a quota. */
-    public FileSnapshotStore(Path folder) {
-        this(folder, Long.MAX_VALUE);
+    /** The senders of the last files, oldest first. Guarded by itself, which is also held to replace a file. */
+    private final Map<Key, Sender> senders = new LinkedHashMap<>();
+
+    /** @param term in which the member was the leader */
+    private record Sender(MemberId member, long term) {
+        boolean mayReplace(Sender earlier) {
+            return member.equals(earlier.member) || Long.compareUnsigned(term, earlier.term) > 0;
+        }
     }
 
     /**
-     * Makes the directory if there is none, and removes from it what a crash left half received.
+     * What identifies a snapshot. All three numbers are unsigned.
      *
-     * @param maxBytes of all files in the directory together, give or take a few MiB for each that is being received
-     * @throws UncheckedIOException if the directory cannot be made, read or cleaned
+     * @param group the Raft group; 0 in a program with one group
+     * @param term of the last entry in the snapshot
+     * @param index of that entry
      */
-    public FileSnapshotStore(Path folder, long maxBytes) {
-        this.maxBytes = maxBytes;
-        this.group = Envelope.NO_GROUP;
-        try {
-            SafeFiles.createFolder(folder);
-            // By its one name, without "." and links: servers of files refuse, or complain of, any other.
-            this.folder = folder.toRealPath();
-            removeLeftovers();
-        } catch (IOException e) {
-            throw new UncheckedIOException(
-                    "cannot keep snapshots in " + folder.toAbsolutePath() + ": " + e.getMessage(), e);
+    public record Key(long group, long term, long index) {
+        /** The key of a MsgSnap's data. */
+        public static Key of(Envelope snapshot) {
+            SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
+            return new Key(snapshot.group(), metadata.getTerm(), metadata.getIndex());
         }
-    }
-
-    private FileSnapshotStore(FileSnapshotStore whole, long group) {
-        this.folder = whole.folder;
-        this.maxBytes = whole.maxBytes;
-        this.group = group;
-    }
-
-    /** A view of one group's snapshots. It shares the directory and the quota, and costs nothing to make. */
-    @Override
-    public FileSnapshotStore ofGroup(long id) {
-        return new FileSnapshotStore(this, id);
-    }
-
-    private void removeLeftovers() throws IOException {
-        try (DirectoryStream<Path> leftovers =
-                Files.newDirectoryStream(folder, TEMPORARY_PREFIX + "*" + TEMPORARY_SUFFIX)) {
-            for (Path leftover : leftovers) {
-                Files.delete(leftover);
-            }
-        }
-    }
-
-    @Override
-    public long save(long term, long index, InputStream data) throws IOException {
-        Path temporary = Files.createTempFile(folder, TEMPORARY_PREFIX, TEMPORARY_SUFFIX);
-        try {
-            long bytes = write(temporary, data);
-            SafeFiles.rename(temporary, path(term, index));
-            return bytes;
-        } catch (IOException | RuntimeException | Error e) {
-            discard(temporary, e);
-            throw e;
-        }
-    }
-
-    /** Renames a file of this directory, and copies any other. */
-    @Override
-    public void save(long term, long index, Path data) throws IOException {
-        if (folder.equals(data.getParent())) {
-            SafeFiles.rename(data, path(term, index));
-        } else {
-            SnapshotStore.super.save(term, index, data);
-        }
-    }
-
-    private long write(Path file, InputStream data) throws IOException {
-        byte[] buffer = new byte[BUFFER_BYTES];
-        long bytes = 0;
-        long nextLook = 0;
-        long synced = 0;
-        try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            for (int read = data.read(buffer); read >= 0; read = data.read(buffer)) {
-                if (bytes >= nextLook) {
-                    checkFits();
-
-                    nextLook = bytes + BETWEEN_LOOKS;
-                }
-                ByteBuffer piece = ByteBuffer.wrap(buffer, 0, read);
-                while (piece.hasRemaining()) {
-                    bytes += out.write(piece);
-                }
-                if (bytes - synced >= BETWEEN_SYNCS) {
-                    out.force(false);
-                    synced = bytes;
-                }
-            }
-            out.force(true);
-        }
-        return bytes;
-    }
-
-    /** Looks at the directory each time, because whoever reads snapshot data may delete it without this store. */
-    private void checkFits() throws IOException {
-        FileStore disk = Files.getFileStore(folder);
-        long keptFree = keptFree(disk);
-        if (disk.getUsableSpace() < keptFree + BETWEEN_LOOKS) {
-            throw new IOException("not enough space for snapshot data: " + disk.getUsableSpace()
-                    + " bytes are free on the disk of " + folder + ", of which " + keptFree + " stay free");
-        }
-        if (maxBytes < Long.MAX_VALUE) {
-            long stored = storedBytes();
-            if (stored >= maxBytes) {
-                throw new IOException("not enough space for snapshot data: " + folder + " has " + stored
-                        + " of at most " + maxBytes + " bytes");
-            }
-        }
-    }
-
-    private static long keptFree(FileStore disk) throws IOException {
-        return Math.min(disk.getTotalSpace() / SHARE_KEPT_FREE, MOST_KEPT_FREE);
-    }
-
-    /**
-     * How many more bytes the disk and the quota allow now; 0 or more.
-     *
-     * @throws IOException if the directory cannot be read
-     */
-    public long freeBytes() throws IOException {
-        FileStore disk = Files.getFileStore(folder);
-        long ofQuota = maxBytes == Long.MAX_VALUE ? maxBytes : maxBytes - storedBytes();
-        return Math.max(0, Math.min(disk.getUsableSpace() - keptFree(disk), ofQuota));
-    }
-
-    private long storedBytes() throws IOException {
-        long bytes = 0;
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
-            for (Path file : files) {
-                try {
-                    bytes += Files.size(file);
-                } catch (NoSuchFileException deletedMeanwhile) {
-                    // Takes no space.
-                }
-            }
-        }
-        return bytes;
-    }
-
-    private static void discard(Path temporary, Throwable cause) {
-        try {
-            Files.deleteIfExists(temporary);
-        } catch (IOException e) {
-            cause.addSuppressed(e);
-        }
-    }
-
-    @Override
-    public InputStream open(long term, long index) throws IOException {
-        return Files.newInputStream(path(term, index));
-    }
-
-    /**
-     * Removes snapshot data.
-     *
-     * @return whether there was one
-     * @throws IOException if it cannot be removed
-     */
-    public boolean delete(long term, long index) throws IOException {
-        return SafeFiles.delete(path(term, index));
     }
 
     /**
      * The data of one snapshot in the directory.
      *
-     * @param group unsigned, or {@link Envelope#NO_GROUP}
-     * @param term unsigned
-     * @param index unsigned
+     * @param key of the snapshot
      * @param bytes its size
      * @param stored when its last byte was written
      */
-    public record Stored(long group, long term, long index, long bytes, Instant stored) {}
+    public record Stored(Key key, long bytes, Instant stored) {}
+
+    /** As {@link #FileSnapshotStore(Path, long)}, without a quota. */
+    public FileSnapshotStore(Path directory) {
+        this(directory, Long.MAX_VALUE);
+    }
 
     /**
-     * Lists the data of this store's group that is stored completely, by term and then by index.
+     * Creates the directory if it does not exist.
+     *
+     * @param maxBytes of all files in the directory together, give or take 8 MiB for each that is being received
+     * @throws UncheckedIOException if the directory cannot be created
+     */
+    public FileSnapshotStore(Path directory, long maxBytes) {
+        this.maxBytes = maxBytes;
+        try {
+            SafeFiles.createFolder(directory);
+            this.directory = directory.toRealPath();
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "cannot keep snapshots in " + directory.toAbsolutePath() + ": " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public Path directory() {
+        return directory;
+    }
+
+    @Override
+    public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
+            throws IOException {
+        Key key = Key.of(snapshot);
+        Sender sender = new Sender(snapshot.peer(), snapshot.message().getTerm());
+        boolean isFirst = store(key, sender, data);
+        return raft.apply(snapshot).whenComplete((taken, failure) -> {
+            // Raft will not read the data, so any member may replace it.
+            if (failure != null && isFirst) {
+                synchronized (senders) {
+                    senders.remove(key, sender);
+                }
+            }
+        });
+    }
+
+    /** Returns whether no earlier data of the same key is in use. */
+    private boolean store(Key key, Sender sender, Path data) throws IOException {
+        synchronized (senders) {
+            Sender earlier = Files.exists(path(key)) ? senders.get(key) : null;
+            if (earlier != null && !sender.mayReplace(earlier)) {
+                throw new IOException("member " + earlier.member + " has sent the snapshot of term "
+                        + Long.toUnsignedString(key.term) + " and index " + Long.toUnsignedString(key.index)
+                        + " already");
+            }
+            SafeFiles.rename(data, path(key));
+            senders.put(key, sender);
+            if (senders.size() > MAX_SENDERS) {
+                senders.remove(senders.keySet().iterator().next());
+            }
+            return earlier == null;
+        }
+    }
+
+    /** What the disk and the quota allow. Lists the directory each time, because others may delete files. */
+    @Override
+    public long freeBytes() throws IOException {
+        long ofQuota = maxBytes;
+        if (maxBytes < Long.MAX_VALUE) {
+            ofQuota -= SafeFiles.list(directory).values().stream()
+                    .mapToLong(BasicFileAttributes::size)
+                    .sum();
+        }
+        return Math.max(0, Math.min(SnapshotReceiver.super.freeBytes(), ofQuota));
+    }
+
+    /** The file with the data of a MsgSnap that Raft has been given. */
+    public Path path(Envelope snapshot) {
+        return path(Key.of(snapshot));
+    }
+
+    /**
+     * The file of a snapshot, whether or not it exists: {@code TERM-INDEX.snap.db}, after {@code group-ID-} unless the
+     * group is 0. Each number has 16 hexadecimal digits, so that the names sort.
+     */
+    public Path path(Key key) {
+        String prefix = key.group == 0 ? "" : "group-" + HEX.toHexDigits(key.group) + "-";
+        return directory.resolve(prefix + HEX.toHexDigits(key.term) + "-" + HEX.toHexDigits(key.index) + ".snap.db");
+    }
+
+    /**
+     * Durably removes the data of a snapshot.
+     *
+     * @return whether it existed
+     * @throws IOException if it cannot be removed
+     */
+    public boolean delete(Key key) throws IOException {
+        return SafeFiles.delete(path(key));
+    }
+
+    /**
+     * Lists the complete snapshots by group, term and index.
      *
      * @throws IOException if the directory cannot be read
      */
     public List<Stored> list() throws IOException {
-        return listAllGroups().stream().filter(each -> each.group == group).toList();
-    }
-
-    /**
-     * Lists all data in the directory that is stored completely: that of no group first, then by group, term and index.
-     *
-     * @throws IOException if the directory cannot be read
-     */
-    public List<Stored> listAllGroups() throws IOException {
         List<Stored> all = new ArrayList<>();
-        try (Stream<Path> files = Files.list(folder)) {
-            for (Path file : files.sorted().toList()) {
-                Matcher name = NAME.matcher(file.getFileName().toString());
-                try {
-                    if (name.matches()) {
-                        all.add(new Stored(
-                                name.group(1) == null
-                                        ? Envelope.NO_GROUP
-                                        : HexFormat.fromHexDigitsToLong(name.group(1)),
-                                HexFormat.fromHexDigitsToLong(name.group(2)),
-                                HexFormat.fromHexDigitsToLong(name.group(3)),
-                                Files.size(file),
-                                Files.getLastModifiedTime(file).toInstant()));
-                    }
-                } catch (NoSuchFileException deletedMeanwhile) {
-                    // No longer stored.
-                }
+        SafeFiles.list(directory).forEach((file, attributes) -> {
+            Matcher name = NAME.matcher(file.getFileName().toString());
+            if (name.matches()) {
+                Key key = new Key(
+                        name.group(1) == null ? 0 : HexFormat.fromHexDigitsToLong(name.group(1)),
+                        HexFormat.fromHexDigitsToLong(name.group(2)),
+                        HexFormat.fromHexDigitsToLong(name.group(3)));
+                all.add(new Stored(
+                        key, attributes.size(), attributes.lastModifiedTime().toInstant()));
             }
-        }
+        });
         return all;
-    }
-
-    /** The directory, by its real path. The transport also keeps the files {@code upload-*} of unfinished snapshots there. */
-    public Path directory() {
-        return folder;
-    }
-
-    /**
-     * The file of snapshot data, whether or not there is one: {@code {term}-{index}.snap.db}, both as 16 hexadecimal digits, so
-     * that the names stand in order and lead nowhere else. In a group the name begins with {@code group-{id}-}.
-     */
-    public Path path(long term, long index) {
-        HexFormat hex = HexFormat.of();
-        String prefix = group == Envelope.NO_GROUP ? "" : "group-" + hex.toHexDigits(group) + "-";
-        return folder.resolve(prefix + hex.toHexDigits(term) + "-" + hex.toHexDigits(index) + ".snap.db");
     }
 }

@@ -1,82 +1,69 @@
 package dev.rafthttp.spi;
 
-import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.IncompatibleVersionException;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
-import java.io.InputStream;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
- * Takes the snapshots that peers send with their data. Normally it stores the snapshot data and gives the message to
- * Raft.
+ * Takes the snapshots that peers send with data; the role of etcd's {@code snap.Snapshotter}. {@link FileSnapshotStore}
+ * is the usual one.
+ *
+ * <p>However a snapshot arrives, the transport first writes its data to a file in {@link #directory}, and then calls
+ * {@link #receive}. So resuming, checksums and disk limits hold for every receiver.
+ *
+ * <p>Called by several of the transport's threads at a time, without a lock. Every method may block.
  */
-@FunctionalInterface
 public interface SnapshotReceiver {
     /**
-     * Refuses all snapshots. The sender gets the same response as for a full disk, so an etcd member reports it and tries
-     * again.
+     * Where the transport keeps the data that is arriving, in files named {@code upload-*}. It must exist, always be
+     * the same, and belong to one transport.
      */
-    SnapshotReceiver NONE = (snapshot, data) -> {
-        throw new SnapshotStoreException(new IOException("snapshots are not stored here"));
-    };
+    Path directory();
 
     /**
-     * Takes one snapshot. When this method returns, the snapshot data must be durable. When the stage is completed, Raft
-     * must have taken the message. Then the peer is told that the snapshot was taken. If a part of the snapshot data was not
-     * read, the snapshot fails.
+     * Takes one snapshot: normally stores the data durably, and then gives the message to Raft.
      *
-     * <p>This method may block its thread while it reads and stores the snapshot data, but not while Raft takes the message.
-     * It is called by several threads at the same time. As long as it does not read, the sender gets backpressure. Reading
-     * throws if the connection is lost or silent, or if the snapshot data ends too early.
-     *
-     * @param snapshot the MsgSnap
-     * @param data the snapshot data. To be read before this method returns, by one thread at a time
-     * @return normally the result of {@link RaftCallback#process}; {@link RaftCallback#TAKEN} if Raft has taken the
-     *     message. A stage that is completed exceptionally has the same effect as an exception that is thrown
-     * @throws SnapshotStoreException if the snapshot data was not stored. The peer is told so, with status 500
-     * @throws RemovedMemberException to tell the peer, with 403, that it has been removed. With
-     *     {@link ClusterMismatchException} and {@link IncompatibleVersionException} the response is 412. A relay passes
-     *     refusals on in this way. These may also be the cause of a CompletionException or ExecutionException
-     * @throws Exception if Raft did not take the message. The peer is told so, with status 500
+     * @param snapshot the MsgSnap, with its sender and group. Two groups may use the same term and index
+     * @param data a file in {@link #directory} that is complete, verified and synced. This method may move it;
+     *     otherwise it is deleted when the stage completes
+     * @param raft passes a message to the transport's {@link RaftCallback}. It does not throw, but returns a failed stage
+     * @return normally the result of {@code raft}. The sender reports success or failure when it completes. A
+     *     {@link RemovedMemberException} reaches the sender as its removal from the cluster
+     * @throws IOException if the data was not stored. The sender gets the exception's message
      */
-    CompletionStage<Void> receive(Message snapshot, InputStream data) throws Exception;
+    CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
+            throws IOException;
 
     /**
-     * Takes one snapshot that came as a resumable upload, as {@link #receive(Message, InputStream)} does. Calls that method unless it
-     * is overridden. It may block for as long as it needs: the sender is told meanwhile that the receiver is at work.
-     *
-     * @param data a file that is complete, verified and synced. This method may move it; otherwise it is deleted when the stage is
-     *     completed
+     * How many more bytes the transport may write to the directory; 0 or more. Default: as many as leave 5% of the disk
+     * free, at most 1 GiB, because Raft's log may need them.
      */
-    default CompletionStage<Void> receive(Message snapshot, Path data) throws Exception {
-        try (InputStream in = Files.newInputStream(data)) {
-            return receive(snapshot, in);
-        }
+    default long freeBytes() throws IOException {
+        FileStore disk = Files.getFileStore(directory());
+        long reserve = Math.min(disk.getTotalSpace() / 20, 1 << 30);
+        return Math.max(0, disk.getUsableSpace() - reserve);
     }
 
     /**
-     * Takes one snapshot of a group, as {@link #receive(Message, Path)} does. These always come as uploads, and only if the transport's
-     * callback is a {@link RaftCallback}. Two groups may have snapshots of the same term and index.
+     * Called before a snapshot is rejected for lack of space. A receiver may delete stored data, but should do so only
+     * if that frees enough. Default: does nothing.
      *
-     * @throws SnapshotStoreException unless it is overridden
+     * @param neededBytes what {@link #freeBytes} must return for the snapshot to continue
      */
-    default CompletionStage<Void> receive(Envelope snapshot, Path data) throws Exception {
-        throw new SnapshotStoreException(new IOException("the snapshots of groups are not stored here"));
-    }
+    default void makeSpace(long neededBytes) throws IOException {}
 
     /**
-     * A receiver that stores the snapshot data and then gives the message to Raft, as etcd does. No other member can replace a
-     * stored file, except for the leader of a later term.
+     * Called before a snapshot's data is accepted. Default: admits all.
      *
-     * @param callback takes the message after the snapshot data has been stored
+     * @param partialBytes how many bytes of it an earlier attempt has left in the directory
+     * @throws IOException to reject the snapshot. The sender gets the exception's message
      */
-    static SnapshotReceiver storing(SnapshotStore store, RaftCallback callback) {
-        return new StoringReceiver(store, callback);
-    }
+    default void admit(MemberId sender, long partialBytes) throws IOException {}
 }

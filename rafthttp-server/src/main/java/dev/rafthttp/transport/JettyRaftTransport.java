@@ -22,9 +22,7 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.spi.Compression;
-import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.spi.SnapshotStore;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
@@ -41,7 +39,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -140,8 +137,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private boolean unknownTypes;
         private Duration heartbeatCoalescing = Duration.ZERO;
 
-        private Function<RaftCallback, SnapshotReceiver> snapshots = callback -> SnapshotReceiver.NONE;
-        private @Nullable FileSnapshotStore uploads;
+        private @Nullable SnapshotReceiver snapshots;
         private long snapshotRate;
         private Duration snapshotTimeout = Timers.DEFAULT_SNAPSHOT_TIMEOUT;
 
@@ -251,26 +247,12 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Stores the data of received snapshots, and then gives their messages to Raft. Default: such snapshots are
-         * rejected.
+         * Takes the snapshots that peers send with data. Default: they are rejected.
          *
-         * @param store a {@link FileSnapshotStore} also takes resumable uploads. Any other needs {@link
-         *     #snapshotUploads} for that
+         * @param receiver normally a {@link dev.rafthttp.spi.FileSnapshotStore}
          */
-        public Builder snapshots(SnapshotStore store) {
-            snapshots = callback -> SnapshotReceiver.storing(store, callback);
-            return store instanceof FileSnapshotStore files && uploads == null ? snapshotUploads(files) : this;
-        }
-
-        /** Takes the snapshots that come with data, instead of {@link #snapshots}. */
-        public Builder snapshotReceiver(SnapshotReceiver receiver) {
-            snapshots = callback -> receiver;
-            return this;
-        }
-
-        /** Keeps resumable uploads in the directory of a store, and within its quota, until they are complete. */
-        public Builder snapshotUploads(FileSnapshotStore store) {
-            uploads = requireNonNull(store, "store");
+        public Builder snapshots(SnapshotReceiver receiver) {
+            snapshots = requireNonNull(receiver, "receiver");
             return this;
         }
 
@@ -510,8 +492,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             ReceiveBudget budget = receiveBudget != null ? receiveBudget : defaultBudget();
             TransportRuntime runtime = new TransportRuntime(
                     config(limits(budget.memory.maxBytes())), callback, listeners, coupler, budget.memory);
-            JettyRaftTransport transport =
-                    new ListeningTransport(runtime, addresses, snapshots.apply(callback), Optional.ofNullable(uploads));
+            JettyRaftTransport transport = new ListeningTransport(runtime, addresses, Optional.ofNullable(snapshots));
             peers.forEach(transport::addPeer);
             return transport;
         }

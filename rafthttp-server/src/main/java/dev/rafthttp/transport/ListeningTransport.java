@@ -7,7 +7,6 @@ import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.internal.snapshot.Uploads;
-import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -32,12 +31,11 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     ListeningTransport(
             TransportRuntime runtime,
             List<InetSocketAddress> addresses,
-            SnapshotReceiver snapshots,
-            Optional<FileSnapshotStore> uploadStore) {
+            Optional<SnapshotReceiver> snapshots) {
         super(runtime);
         this.runtime = runtime;
-        uploads = uploadStore.map(store -> new Uploads(runtime.environment(), store, snapshots));
-        servlets = new RaftServlets(runtime.environment(), registry(), snapshots, uploads, runtime.tls());
+        uploads = snapshots.map(receiver -> new Uploads(runtime.environment(), receiver));
+        servlets = new RaftServlets(runtime.environment(), registry(), uploads, runtime.tls());
         server = new RaftHttpServer(runtime, servlets, addresses);
     }
 

@@ -18,6 +18,8 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.transport.ReceiveBudget;
 import java.io.ByteArrayInputStream;
@@ -245,8 +247,7 @@ class GroupsIT {
 
         // More than the limits of one group, for snapshots that wait and for small ones.
         List<CompletableFuture<Void>> sent = LongStream.rangeClosed(1, 70)
-                .mapToObj(group -> sender.sendSnapshot(
-                                snapshot(group), new ByteArrayInputStream(new byte[] {(byte) group}), 1)
+                .mapToObj(group -> sender.sendSnapshot(snapshot(group), SnapshotSource.of(new ByteArrayInputStream(new byte[] {(byte) group}), 1))
                         .toCompletableFuture())
                 .toList();
 
@@ -254,11 +255,11 @@ class GroupsIT {
                 .succeedsWithin(LIMIT);
         FileSnapshotStore store = new FileSnapshotStore(folder.resolve(B.toString()));
         for (long group = 1; group <= 70; group++) {
-            assertThat(store.ofGroup(group).path(1, 5)).hasBinaryContent(new byte[] {(byte) group});
+            assertThat(store.path(new Key(group, 1, 5))).hasBinaryContent(new byte[] {(byte) group});
             assertThat(b.of(group)).containsExactly(snapshot(group).message());
         }
         assertThat(store.list()).isEmpty();
-        assertThat(store.listAllGroups()).hasSize(70);
+        assertThat(store.list()).hasSize(70);
         await().untilAsserted(() ->
                 assertThat(a.snapshots).hasSize(70).doesNotHaveDuplicates().allMatch(each -> each.endsWith("FINISH")));
     }
@@ -290,7 +291,7 @@ class GroupsIT {
 
         sendRound(0, 1, ofNoGroup);
         sender.send(new Envelope(new MemberId(0xc), 2, ofNoGroup));
-        CompletionStage<Void> upload = sender.sendSnapshot(snapshot(3), InputStream.nullInputStream(), 0);
+        CompletionStage<Void> upload = sender.sendSnapshot(snapshot(3), SnapshotSource.of(InputStream.nullInputStream(), 0));
 
         assertThat(upload)
                 .failsWithin(LIMIT)

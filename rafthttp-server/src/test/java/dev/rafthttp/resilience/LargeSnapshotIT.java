@@ -3,30 +3,39 @@ package dev.rafthttp.resilience;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.Jvm;
 import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot takes the same memory whatever the size of its data. */
 class LargeSnapshotIT {
     private static final long SNAPSHOT_DATA_BYTES = 1L << 30;
 
     @Test
-    void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat() throws Exception {
+    void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat(@TempDir Path directory) throws Exception {
         // Beside the heap the limit holds for what Jetty's pools have outside of it.
         List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
-        String output = Jvm.main(limits, SmallHeap.class, List.of()).check();
+        String output = Jvm.main(limits, SmallHeap.class, List.of(directory.toString())).check();
 
         assertThat(output)
                 .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");
@@ -36,22 +45,19 @@ class LargeSnapshotIT {
     static final class SmallHeap {
         public static void main(String[] args) throws Exception {
             long[] received = new long[2];
-            SnapshotReceiver receiver = (snapshot, snapshotData) -> {
-                CRC32C checksum = new CRC32C();
-                byte[] buffer = new byte[64 << 10];
-                for (int read = snapshotData.read(buffer); read >= 0; read = snapshotData.read(buffer)) {
-                    checksum.update(buffer, 0, read);
-                    received[0] += read;
+            SnapshotReceiver receiver = new TestReceiver(Path.of(args[0]), (snapshot, data) -> {
+                try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(data), new CRC32C())) {
+                    received[0] = in.transferTo(OutputStream.nullOutputStream());
+                    received[1] = in.getChecksum().getValue();
                 }
-                received[1] = checksum.getValue();
                 return RaftCallback.TAKEN;
-            };
-            try (JettyRaftTransport from = member(1, SnapshotReceiver.NONE);
+            });
+            try (JettyRaftTransport from = member(1, new FileSnapshotStore(Path.of(args[0], "sender")));
                     JettyRaftTransport to = member(2, receiver)) {
                 from.addPeer(new MemberId(2), to.urls());
                 to.addPeer(new MemberId(1), from.urls());
                 GeneratedData snapshotData = new GeneratedData(1, SNAPSHOT_DATA_BYTES);
-                from.sendSnapshot(snapshot(), snapshotData, SNAPSHOT_DATA_BYTES)
+                from.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(snapshotData, SNAPSHOT_DATA_BYTES))
                         .toCompletableFuture()
                         .get(10, TimeUnit.MINUTES);
                 System.out.printf(
@@ -68,7 +74,7 @@ class LargeSnapshotIT {
             JettyRaftTransport transport = JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
                     .unreachableTimeout(Duration.ofSeconds(30))
                     .listen("127.0.0.1", 0)
-                    .snapshotReceiver(receiver)
+                    .snapshots(receiver)
                     .build(new RecordingCallback());
             transport.start();
             return transport;

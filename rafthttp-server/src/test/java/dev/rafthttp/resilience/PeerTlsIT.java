@@ -6,17 +6,21 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
@@ -128,20 +132,18 @@ class PeerTlsIT {
         CRC32C checksum = new CRC32C();
         AtomicLong bytes = new AtomicLong();
         GeneratedData snapshotData = new GeneratedData(1, 10 << 20);
-        try (JettyRaftTransport from = transport(1, ca.mutual(folder, "one", "127.0.0.1"), SnapshotReceiver.NONE);
-                JettyRaftTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), (message, content) -> {
-                    for (byte[] part = content.readNBytes(1 << 16);
-                            part.length > 0;
-                            part = content.readNBytes(1 << 16)) {
-                        checksum.update(part);
-                        bytes.addAndGet(part.length);
-                    }
-                    return RaftCallback.TAKEN;
-                })) {
+        SnapshotReceiver receiver = new TestReceiver(folder, (snapshot, data) -> {
+            checksum.update(Files.readAllBytes(data));
+            bytes.set(Files.size(data));
+            return RaftCallback.TAKEN;
+        });
+        try (JettyRaftTransport from = transport(
+                        1, ca.mutual(folder, "one", "127.0.0.1"), new FileSnapshotStore(folder.resolve("sender")));
+                JettyRaftTransport to = transport(2, ca.mutual(folder, "two", "127.0.0.1"), receiver)) {
             to.addPeer(new MemberId(1), from.urls());
             from.addPeer(new MemberId(2), to.urls());
 
-            from.sendSnapshot(TestMember.message(MessageType.MsgSnap, 1, 2, 7), snapshotData, 10 << 20)
+            from.sendSnapshot(Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 7)), SnapshotSource.of(snapshotData, 10 << 20))
                     .toCompletableFuture()
                     .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
 
@@ -155,7 +157,7 @@ class PeerTlsIT {
                 .tls(tls)
                 .unreachableTimeout(LIMIT)
                 .listen("127.0.0.1", 0)
-                .snapshotReceiver(receiver)
+                .snapshots(receiver)
                 .build(new RecordingCallback());
         transport.start();
         return transport;

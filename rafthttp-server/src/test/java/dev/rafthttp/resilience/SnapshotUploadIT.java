@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.Encoding;
@@ -22,7 +23,9 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.testkit.GeneratedData;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -130,7 +133,7 @@ class SnapshotUploadIT {
     }
 
     private CompletionStage<Void> send() {
-        return leader.sendSnapshot(message(0), file);
+        return leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file));
     }
 
     private static long offsetOf(String headers) {
@@ -174,7 +177,7 @@ class SnapshotUploadIT {
     private void assertArrived(CompletionStage<Void> outcome, SnapshotStatus... reports) throws IOException {
         assertThat(outcome).succeedsWithin(PATIENCE);
         assertThat(followerRaft.processed()).hasSize(1);
-        assertThat(Files.mismatch(file, store.path(1, 7))).isEqualTo(-1);
+        assertThat(Files.mismatch(file, store.path(new Key(0, 1, 7)))).isEqualTo(-1);
         assertThat(store.directory().toFile().list()).hasSize(1);
         assertReported(reports);
     }
@@ -266,7 +269,7 @@ class SnapshotUploadIT {
         resetHeld();
         leader = startLeader();
 
-        assertArrived(leader.sendSnapshot(message(0), Files.newInputStream(file), -1), FAILURE, FINISH);
+        assertArrived(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(Files.newInputStream(file), -1)), FAILURE, FINISH);
         assertResumed();
     }
 
@@ -308,7 +311,7 @@ class SnapshotUploadIT {
         long length = 3L * BYTES + message(0).getSerializedSize() + Long.BYTES;
         GeneratedData data = new GeneratedData(1, 3L * BYTES);
 
-        assertThat(leader.sendSnapshot(message(0), data, 3L * BYTES))
+        assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(data, 3L * BYTES)))
                 .failsWithin(PATIENCE)
                 .withThrowableThat()
                 .withMessageContainingAll("507", length + " more bytes are needed", "allow " + 2 * BYTES);
@@ -338,14 +341,14 @@ class SnapshotUploadIT {
     void shouldPassAProxysLimitWhenTheMessageIsLarger() throws IOException {
         Message large = message(1_500_000);
 
-        assertArrived(leader.sendSnapshot(large, file), FINISH);
+        assertArrived(leader.sendSnapshot(Envelope.of(large), SnapshotSource.of(file)), FINISH);
 
         assertThat(followerRaft.processed().get(0).equals(large)).isTrue();
     }
 
     @Test
     void shouldReportAFailureWhenTheFileDoesNotExist() {
-        assertThat(leader.sendSnapshot(message(0), file.resolveSibling("missing")))
+        assertThat(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(file.resolveSibling("missing"))))
                 .failsWithin(PATIENCE)
                 .withThrowableThat()
                 .withMessageContainingAll("cannot be read", "missing");

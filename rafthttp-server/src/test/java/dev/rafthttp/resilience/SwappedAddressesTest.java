@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.SnapshotSource;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.List;
@@ -56,10 +58,7 @@ class SwappedAddressesTest {
         }
 
         assertThat(one.transport()
-                        .sendSnapshot(
-                                TestMember.message(MessageType.MsgSnap, 1, 2, 1),
-                                new ByteArrayInputStream(new byte[1000]),
-                                1000)
+                        .sendSnapshot(Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 1)), SnapshotSource.of(new ByteArrayInputStream(new byte[1000]), 1000))
                         .toCompletableFuture())
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableOfType(ExecutionException.class)

@@ -13,6 +13,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
@@ -28,6 +29,7 @@ import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
 import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -320,7 +322,7 @@ class UploadIT {
                         .build())
                 .build();
 
-        assertThat(evil.sendSnapshot(termAsBytes, new ByteArrayInputStream(new byte[1]), 1))
+        assertThat(evil.sendSnapshot(Envelope.of(termAsBytes), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1)))
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableThat()
                 .withMessageContaining("wrong wire type");

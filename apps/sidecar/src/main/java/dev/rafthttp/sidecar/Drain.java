@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
-import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
+import dev.rafthttp.sidecar.snapshots.OutgoingSnapshots;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,9 +20,9 @@ final class Drain {
     private final RaftTransport transport;
     private final NodeInbox inbox;
     private final NodeLink link;
-    private final SnapshotsApi snapshots;
+    private final OutgoingSnapshots snapshots;
 
-    Drain(RaftTransport transport, NodeInbox inbox, NodeLink link, SnapshotsApi snapshots) {
+    Drain(RaftTransport transport, NodeInbox inbox, NodeLink link, OutgoingSnapshots snapshots) {
         this.transport = transport;
         this.inbox = inbox;
         this.link = link;

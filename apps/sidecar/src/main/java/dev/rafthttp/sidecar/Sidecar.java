@@ -29,11 +29,11 @@ import dev.rafthttp.sidecar.messages.Readers;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.PeersApi;
 import dev.rafthttp.sidecar.peers.RemovedMembers;
+import dev.rafthttp.sidecar.snapshots.OutgoingSnapshots;
 import dev.rafthttp.sidecar.snapshots.ReceivedSnapshots;
 import dev.rafthttp.sidecar.snapshots.SnapshotEvents;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
-import dev.rafthttp.sidecar.snapshots.SourceFolder;
-import dev.rafthttp.sidecar.snapshots.SpoolFolder;
+import dev.rafthttp.sidecar.snapshots.SourceDirectory;
 import dev.rafthttp.sidecar.status.NodeMetrics;
 import dev.rafthttp.sidecar.status.NodeStatus;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -108,9 +108,9 @@ public final class Sidecar implements Service {
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
                 folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
                 options.limits().snapshotBytes()));
-        snapshotStore = new ReceivedSnapshots(files, node);
+        snapshotStore = new ReceivedSnapshots(files);
         SnapshotEvents progress = new SnapshotEvents(told);
-        transport = orReleased(() -> transport(node, files, progress));
+        transport = orReleased(() -> transport(node, progress));
         peers = orReleased(() -> new Peers(
                 transport,
                 options.member(),
@@ -131,15 +131,13 @@ public final class Sidecar implements Service {
         link = options.callback()
                 .<NodeLink>map(url -> new CallbackPoster(url, options.token(), options.callbackCa(), inbox))
                 .orElseGet(() -> new Readers(inbox));
-        SnapshotsApi snapshots = new SnapshotsApi(
+        OutgoingSnapshots snapshots = new OutgoingSnapshots(
                 transport,
                 outgoing,
                 progress,
-                snapshotStore,
-                options.snapshotMaxAge(),
-                new SpoolFolder(files),
-                new SourceFolder(options.snapshotSourceDir()),
-                options.limits().apiConnections());
+                files,
+                new SourceDirectory(options.snapshotSourceDir()),
+                Math.max(1, options.limits().apiConnections() / 2));
         drain = new Drain(transport, inbox, link, snapshots);
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
@@ -167,7 +165,7 @@ public final class Sidecar implements Service {
                         transport::refusedConnections,
                         transport::refusedRequests),
                 events,
-                snapshots,
+                new SnapshotsApi(snapshots, snapshotStore, options.snapshotMaxAge()),
                 tap,
                 safety,
                 new FaultsApi(faults, options.names()::named),
@@ -188,7 +186,7 @@ public final class Sidecar implements Service {
         api.schedule(task, delayMillis);
     }
 
-    private JettyRaftTransport transport(NodeCallback node, FileSnapshotStore files, SnapshotEvents progress) {
+    private JettyRaftTransport transport(NodeCallback node, SnapshotEvents progress) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(options.member(), options.cluster())
                 .peerUrls(options.advertised())
                 .peerDialect(options.dialect())
@@ -201,8 +199,7 @@ public final class Sidecar implements Service {
                 .listener(node.metrics())
                 .listener(raft.linksOf(options.member()))
                 .listener(progress)
-                .snapshotReceiver(snapshotStore)
-                .snapshotUploads(files)
+                .snapshots(snapshotStore)
                 .receiveBudget(new ReceiveBudget(options.limits().heap().receiveBytes()));
         options.limits().applyTo(builder);
         boolean isPlain =

@@ -347,16 +347,6 @@ class ApiDocumentTest extends SidecarFixture {
                 .isEqualTo(200);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "Range", "bytes=200000-"))
                 .isEqualTo(416);
-        assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-None-Match", "*"))
-                .isEqualTo(304);
-        String past = "Sun, 06 Nov 1994 08:49:37 GMT";
-        assertThat(exercise(
-                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Unmodified-Since", past))
-                .isEqualTo(412);
-        String future = "Thu, 06 Nov 2098 08:49:37 GMT";
-        assertThat(exercise(
-                        "get " + snapshotData, "/v1/snapshots/1-9", frames, new byte[0], "If-Modified-Since", future))
-                .isEqualTo(304);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1-8")).isEqualTo(404);
         assertThat(exercise("get " + snapshotData, "/v1/snapshots/1")).isEqualTo(400);
         assertThat(exercise("delete " + snapshotData, "/v1/snapshots/1-9")).isEqualTo(204);

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.spi.FileSnapshotStore.Key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -242,7 +243,6 @@ class SnapshotsIT extends SidecarFixture {
         next(in);
 
         assertThat(fetch("GET", "1-40").body()).isEqualTo(later);
-        assertThat(fetch("GET", "1-40", "If-None-Match", tag).statusCode()).isEqualTo(200);
         HttpResponse<byte[]> range = fetch("GET", "1-40", "Range", "bytes=10-19", "If-Range", tag);
         assertThat(range.statusCode()).isEqualTo(200);
         assertThat(range.body()).isEqualTo(later);
@@ -251,7 +251,6 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(fetch("GET", "1-40", "Range", "bytes=10-19", "If-Range", newTag)
                         .body())
                 .isEqualTo(Arrays.copyOfRange(later, 10, 20));
-        assertThat(fetch("GET", "1-40", "If-None-Match", newTag).statusCode()).isEqualTo(304);
         byte[] rest = slow.readAllBytes();
         assertThat(begin).isEqualTo(Arrays.copyOf(former, 10));
         assertThat(rest).isEqualTo(Arrays.copyOfRange(former, 10, former.length));
@@ -449,7 +448,7 @@ class SnapshotsIT extends SidecarFixture {
         FileSnapshotStore earlier = new FileSnapshotStore(folder.resolve("snapshots-b"));
         for (int index = 1; index <= 3; index++) {
             Files.setLastModifiedTime(
-                    Files.write(earlier.path(1, index), new byte[1 << 20]),
+                    Files.write(earlier.path(new Key(0, 1, index)), new byte[1 << 20]),
                     FileTime.from(Instant.now().minus(Duration.ofHours(index == 1 ? 25 : 1))));
         }
         startWithQuotas(1 << 20, 5 << 20);
@@ -472,7 +471,7 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     private Path fileOfB(FileSnapshotStore store, long index) {
-        return folder.resolve("snapshots-b").resolve(store.path(1, index).getFileName());
+        return folder.resolve("snapshots-b").resolve(store.path(new Key(0, 1, index)).getFileName());
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.rafthttp.microraft;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.SnapshotSource;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.message.InstallSnapshotRequest;
@@ -13,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +36,7 @@ final class ChunkUploads {
 
     private final RaftpbMapping mapping;
     private final Consumer<Message> send;
-    private final Uploader uploader;
+    private final BiFunction<Message, SnapshotSource, CompletionStage<Void>> uploader;
     private final Map<RaftEndpoint, Key> underWay = new HashMap<>();
     private final Map<RaftEndpoint, Upload> next = new HashMap<>();
 
@@ -48,13 +50,11 @@ final class ChunkUploads {
      */
     private record Upload(Key key, Message message, ByteString data) {}
 
-    /** The transport's {@code sendSnapshot}, with or without a group. */
-    @FunctionalInterface
-    interface Uploader {
-        CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size);
-    }
-
-    ChunkUploads(RaftpbMapping mapping, Consumer<Message> send, Uploader uploader) {
+    /** @param uploader the transport's {@code sendSnapshot}, with the envelope of the replica's group */
+    ChunkUploads(
+            RaftpbMapping mapping,
+            Consumer<Message> send,
+            BiFunction<Message, SnapshotSource, CompletionStage<Void>> uploader) {
         this.mapping = mapping;
         this.send = send;
         this.uploader = uploader;
@@ -101,7 +101,7 @@ final class ChunkUploads {
 
     private void start(RaftEndpoint to, Upload upload) {
         // The transport logs a failure.
-        uploader.sendSnapshot(upload.message, upload.data.newInput(), upload.data.size())
+        uploader.apply(upload.message, SnapshotSource.of(upload.data.newInput(), upload.data.size()))
                 .whenComplete((done, failure) -> {
                     Upload waiting = takeNext(to);
                     if (waiting != null) {

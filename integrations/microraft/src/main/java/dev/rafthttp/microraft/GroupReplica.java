@@ -62,10 +62,7 @@ final class GroupReplica {
                 replica -> transport
                         .activeSince(host.memberOf.apply(replica.value()))
                         .isPresent(),
-                new ChunkUploads(
-                        mapping,
-                        send,
-                        (message, data, size) -> transport.sendSnapshot(wrap.apply(message), data, size)));
+                new ChunkUploads(mapping, send, (message, data) -> transport.sendSnapshot(wrap.apply(message), data)));
     }
 
     RaftNode node() {

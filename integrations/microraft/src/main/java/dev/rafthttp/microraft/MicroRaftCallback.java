@@ -7,10 +7,8 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.SnapshotReceiver;
 import io.microraft.RaftNode;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -24,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It also starts an election when MicroRaft 0.7 fails to, because a leader interrupted a pre-vote and then fell silent.
  */
-public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
+public final class MicroRaftCallback implements RaftCallback {
     private static final Logger LOG = LoggerFactory.getLogger(MicroRaftCallback.class);
 
     private final MemberId member;
@@ -88,16 +86,6 @@ public final class MicroRaftCallback implements RaftCallback, SnapshotReceiver {
             target.handle(mapping.read(message));
         }
         return TAKEN;
-    }
-
-    /**
-     * Gives the node a large snapshot chunk, which {@link MicroRaftTransport} sends as snapshot data. MicroRaft stores it.
-     *
-     * @throws IOException if it is corrupt, or larger than a quarter of the heap
-     */
-    @Override
-    public CompletionStage<Void> receive(Message snapshot, InputStream data) throws IOException {
-        return process(ChunkUploads.join(snapshot, data));
     }
 
     /** False, except in a {@link MicroRaftMember}: MicroRaft does not remember the members that have been removed. */

@@ -5,14 +5,10 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftNode;
 import io.microraft.RaftNode.RaftNodeBuilder;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -45,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class MicroRaftGroups implements AutoCloseable {
     private final Map<Long, GroupReplica> replicas = new ConcurrentHashMap<>();
     private final UnknownGroupHandler unknownGroups;
-    private final UploadFolder uploads;
+    private final ChunkReceiver uploads;
     private final JettyRaftTransport transport;
     private final GroupReplica.Host host;
     private final List<ScheduledExecutorService> threads;
@@ -68,7 +64,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         void handle(MicroRaftGroups groups, Envelope envelope);
     }
 
-    private MicroRaftGroups(Builder builder, OperationCodec operations, UploadFolder uploads) {
+    private MicroRaftGroups(Builder builder, OperationCodec operations, ChunkReceiver uploads) {
         this.uploads = uploads;
         unknownGroups = builder.unknownGroups;
         MemberId id = builder.local.id();
@@ -76,8 +72,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         JettyRaftTransport.Builder options = JettyRaftTransport.builder(id, builder.cluster)
                 .peerUrls(builder.local.urls())
                 .groups(true)
-                .snapshotReceiver(receiver)
-                .snapshotUploads(new FileSnapshotStore(uploads.path()));
+                .snapshots(uploads);
         builder.listen.andThen(builder.transportOptions).accept(options);
         transport = options.build(receiver);
         host = new GroupReplica.Host(id, transport, operations, builder.memberOf);
@@ -203,7 +198,7 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /** Takes what the transport receives. It needs no reports, because MicroRaft repeats what gets no response. */
-    private final class Receiver implements RaftCallback, SnapshotReceiver {
+    private final class Receiver implements RaftCallback {
         @Override
         public CompletionStage<Void> process(Envelope envelope) throws IOException {
             check(envelope);
@@ -229,19 +224,6 @@ public final class MicroRaftGroups implements AutoCloseable {
                         "member " + envelope.peer() + " sends as replica " + Long.toHexString(from) + " of group "
                                 + Long.toUnsignedString(envelope.group()) + ", which belongs to member " + owner);
             }
-        }
-
-        @Override
-        public CompletionStage<Void> receive(Envelope snapshot, Path data) throws IOException {
-            try (InputStream in = Files.newInputStream(data)) {
-                return process(
-                        new Envelope(snapshot.peer(), snapshot.group(), ChunkUploads.join(snapshot.message(), in)));
-            }
-        }
-
-        @Override
-        public CompletionStage<Void> receive(Message snapshot, InputStream data) throws IOException {
-            throw withoutGroup(snapshot);
         }
 
         private IOException withoutGroup(Message message) {
@@ -324,7 +306,7 @@ public final class MicroRaftGroups implements AutoCloseable {
          * @throws java.io.UncheckedIOException if the directory for uploads cannot be made
          */
         public MicroRaftGroups build(OperationCodec operations) {
-            UploadFolder uploads = UploadFolder.of(uploadDirectory);
+            ChunkReceiver uploads = new ChunkReceiver(uploadDirectory);
             MicroRaftGroups groups = null;
             try {
                 groups = new MicroRaftGroups(this, operations, uploads);

@@ -2,7 +2,6 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.internal.util.UrlHost;
-import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
@@ -38,9 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class MicroRaftMember implements AutoCloseable {
     private final JettyRaftTransport transport;
     private final RaftNode node;
-    private final UploadFolder uploads;
+    private final ChunkReceiver uploads;
 
-    private MicroRaftMember(JettyRaftTransport transport, RaftNode node, UploadFolder uploads) {
+    private MicroRaftMember(JettyRaftTransport transport, RaftNode node, ChunkReceiver uploads) {
         this.uploads = uploads;
         this.transport = transport;
         this.node = node;
@@ -196,7 +195,7 @@ public final class MicroRaftMember implements AutoCloseable {
          * @throws UncheckedIOException if the directory for uploads cannot be made
          */
         public MicroRaftMember build(StateMachine stateMachine, OperationCodec operations) {
-            UploadFolder uploads = UploadFolder.of(uploadDirectory);
+            ChunkReceiver uploads = new ChunkReceiver(uploadDirectory);
             try {
                 return build(stateMachine, operations, uploads);
             } catch (RuntimeException e) {
@@ -205,15 +204,14 @@ public final class MicroRaftMember implements AutoCloseable {
             }
         }
 
-        private MicroRaftMember build(StateMachine stateMachine, OperationCodec operations, UploadFolder uploads) {
+        private MicroRaftMember build(StateMachine stateMachine, OperationCodec operations, ChunkReceiver uploads) {
             RaftModelFactory models = new DefaultRaftModelFactory();
             RaftpbMapping mapping = new RaftpbMapping(cluster, models, operations);
             GroupPeers peers = new GroupPeers(local);
             MicroRaftCallback callback = new MicroRaftCallback(local.id(), mapping, removed -> {}, peers::isRemoved);
             JettyRaftTransport.Builder options = JettyRaftTransport.builder(local.id(), cluster)
                     .peerUrls(local.urls())
-                    .snapshotReceiver(callback)
-                    .snapshotUploads(new FileSnapshotStore(uploads.path()))
+                    .snapshots(uploads)
                     .remotes((id, urls) -> peers.admits(id));
             listen.andThen(transportOptions).accept(options);
             JettyRaftTransport transport = options.build(callback);

@@ -1,5 +1,6 @@
 package dev.rafthttp.microraft;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
@@ -35,8 +36,8 @@ public final class MicroRaftTransport implements Transport {
     private long newestTaken;
 
     /**
-     * Sends through a transport in this process. Snapshot chunks of 512 KiB or more go as snapshots with data. So each member's transport
-     * needs its {@link MicroRaftCallback} as {@code snapshotReceiver}, and a directory for {@code snapshotUploads} if they are to be resumed.
+     * Sends through a transport in this process. Snapshot chunks of 512 KiB or more go as snapshots with data, so
+     * each member's transport needs a {@link ChunkReceiver} as {@code snapshots}.
      *
      * @param transport whose peers are the other members. The caller starts and closes it
      */
@@ -45,7 +46,10 @@ public final class MicroRaftTransport implements Transport {
                 mapping,
                 transport::send,
                 peer -> transport.activeSince(peer).isPresent(),
-                new ChunkUploads(mapping, transport::send, transport::sendSnapshot));
+                new ChunkUploads(
+                        mapping,
+                        transport::send,
+                        (message, data) -> transport.sendSnapshot(Envelope.of(message), data)));
     }
 
     /**

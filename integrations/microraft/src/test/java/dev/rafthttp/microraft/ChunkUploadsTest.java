@@ -2,17 +2,20 @@ package dev.rafthttp.microraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.microraft.fixture.MicroRaftMessages;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.SnapshotSource;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.RaftModelFactory;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.message.InstallSnapshotRequest;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +32,7 @@ class ChunkUploadsTest {
     private final List<Upload> uploads = new ArrayList<>();
     private final MicroRaftTransport transport = new MicroRaftTransport(mapping, recording());
 
-    private record Upload(Message message, InputStream data, CompletableFuture<Void> outcome) {}
+    private record Upload(Message message, SnapshotSource data, CompletableFuture<Void> outcome) {}
 
     @Test
     void shouldUploadAChunkOnlyWhenItIsLarge() throws IOException {
@@ -72,7 +75,12 @@ class ChunkUploadsTest {
 
     private void assertUploaded(int number, RaftEndpoint to, int chunk) throws IOException {
         Upload upload = uploads.get(number);
-        assertThat(ChunkUploads.join(upload.message, upload.data)).isEqualTo(mapping.write(to, request(chunk, LARGE)));
+        ByteBuffer data = ByteBuffer.allocate((int) upload.data.size());
+        while (data.hasRemaining()) {
+            assertThat(upload.data.read(data.position(), data)).isPositive();
+        }
+        assertThat(ChunkUploads.join(upload.message, new ByteArrayInputStream(data.array())))
+                .isEqualTo(mapping.write(to, request(chunk, LARGE)));
     }
 
     private InstallSnapshotRequest request(int chunk, int bytes) {
@@ -109,8 +117,10 @@ class ChunkUploadsTest {
                         posts.add((Message) arguments[0]);
                         return null;
                     }
-                    Upload upload =
-                            new Upload((Message) arguments[0], (InputStream) arguments[1], new CompletableFuture<>());
+                    Upload upload = new Upload(
+                            ((Envelope) arguments[0]).message(),
+                            (SnapshotSource) arguments[1],
+                            new CompletableFuture<>());
                     uploads.add(upload);
                     return upload.outcome;
                 });

@@ -3,6 +3,7 @@ package dev.rafthttp.zstd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.raftpb.Message;
@@ -11,6 +12,8 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.testkit.GeneratedData;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -132,12 +135,12 @@ class CompressedUploadsIT {
     }
 
     private CompletionStage<Void> send(InputStream data) {
-        return members.get(0).transport.sendSnapshot(MESSAGE, data, BYTES);
+        return members.get(0).transport.sendSnapshot(Envelope.of(MESSAGE), SnapshotSource.of(data, BYTES));
     }
 
     private Encoding deliver(byte[] data) throws IOException {
         assertThat(send(new ByteArrayInputStream(data))).succeedsWithin(PATIENCE);
-        assertThat(Arrays.mismatch(Files.readAllBytes(store.path(1, 7)), data)).isEqualTo(-1);
+        assertThat(Arrays.mismatch(Files.readAllBytes(store.path(new Key(0, 1, 7))), data)).isEqualTo(-1);
         return encoding();
     }
 

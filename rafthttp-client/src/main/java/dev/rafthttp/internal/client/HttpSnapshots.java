@@ -12,6 +12,7 @@ import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
+import dev.rafthttp.internal.snapshot.SourceReader;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Cancel;
@@ -24,7 +25,6 @@ import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
-import java.io.InputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -69,15 +69,14 @@ final class HttpSnapshots implements SnapshotClient {
 
     @Override
     public SnapshotTransfer post(
-            Message message, InputStream data, long size, SnapshotDelivery delivery, SnapshotScheduler pacing) {
-        // WIRE: no "Expect: 100-continue". If a request has it, and Go's server refuses the request after it has begun
-        // to read
-        // the body, the server does not read the rest, and the reset of the connection loses the refusal.
+            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler pacing) {
+        // WIRE: no "Expect: 100-continue". If Go's server rejects such a request after it has begun to read the body,
+        // it does not read the rest, and the reset of the connection loses the response.
         Request request = newRequest(delivery.url())
                 .method(HttpMethod.POST)
                 .path(Protocol.SNAPSHOT_PATH)
                 .idleTimeout(environment.config().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
-        return new OutboundSnapshot(environment, peer, message, data, size, delivery, pacing, request);
+        return new OutboundSnapshot(environment, peer, message, data, delivery, pacing, request);
     }
 
     @Override

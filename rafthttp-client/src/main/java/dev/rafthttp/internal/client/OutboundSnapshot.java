@@ -5,14 +5,16 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
+import dev.rafthttp.internal.snapshot.SourceReader;
+import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +27,7 @@ import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,27 +39,31 @@ import org.jspecify.annotations.Nullable;
 final class OutboundSnapshot extends BufferingResponseListener implements SnapshotTransfer {
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
+    /** The most that Jetty writes at once. */
+    private static final int BUFFER_BYTES = 64 << 10;
+
     private final ClusterId cluster;
     private final MemberId peer;
     private final Message message;
+    private final SourceReader data;
     private final SnapshotDelivery delivery;
+    private final SnapshotScheduler pacing;
+    private final PeerEnvironment environment;
+
+    /** Belongs to the one read or write that is under way. */
+    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
     private final AbortableRequest request;
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
-    private final SnapshotDataPump pump;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private final AtomicReference<@Nullable RaftTransportException> endCause = new AtomicReference<>();
 
-    /**
-     * @param request complete, except for its body
-     *
-     */
+    /** @param request complete, except for its body */
     OutboundSnapshot(
             PeerEnvironment environment,
             MemberId peer,
             Message message,
-            InputStream data,
-            long size,
+            SourceReader data,
             SnapshotDelivery delivery,
             SnapshotScheduler pacing,
             Request request) {
@@ -64,21 +71,13 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         this.cluster = environment.config().clusterId();
         this.peer = peer;
         this.message = message;
+        this.data = data;
         this.delivery = delivery;
-
-        // WIRE: chunked even where the size is known, as etcd's is. So snapshot data of another size never looks
-        // complete.
+        this.pacing = pacing;
+        this.environment = environment;
+        // WIRE: chunked even where the size is known, as etcd's is. So data of another size never looks complete.
         this.request = new AbortableRequest(
                 request.onRequestBegin(begun -> delivery.begun()).body(body));
-        this.pump = new SnapshotDataPump(
-                data,
-                size,
-                body,
-                delivery,
-                environment,
-                pacing,
-                cause -> end(new PeerUnreachableException(
-                        "the snapshot to peer " + peer + " was not sent completely: " + cause.getMessage(), cause)));
     }
 
     @Override
@@ -87,8 +86,45 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         ByteBuffer prefix = prefix();
         delivery.meter().resumed(0);
         request.send(this);
-        pump.start(prefix);
-        return outcome.minimalCompletionStage();
+        ByteBuffer[] pieces = Buffers.split(prefix);
+        for (int i = 0; i < pieces.length; i++) {
+            write(pieces[i], i == pieces.length - 1 ? this::readNext : () -> {});
+        }
+        return outcome;
+    }
+
+    private void readNext() {
+        data.read(
+                buffer.clear().limit(Math.min(BUFFER_BYTES, pacing.pieceBytes(0))),
+                this::onRead,
+                cause -> end(new PeerUnreachableException(
+                        "the snapshot to peer " + peer + " was not sent completely: " + cause.getMessage(), cause)));
+    }
+
+    private void onRead(int count) {
+        if (count < 0) {
+            delivery.meter().enter(SnapshotProgress.State.COMPLETING);
+            body.close();
+            return;
+        }
+        Runnable write = () -> write(buffer.flip(), this::readNext);
+        long wait = pacing.reserve(count);
+        if (wait == 0) {
+            write.run();
+        } else {
+            environment.scheduler().schedule(() -> environment.executor().execute(write), wait);
+        }
+    }
+
+    private void write(ByteBuffer piece, Runnable then) {
+        int bytes = piece.remaining();
+        Runnable written = () -> {
+            delivery.wrote(bytes);
+            delivery.meter().add(bytes);
+            then.run();
+        };
+        // A write that fails ends the exchange, which reports the failure.
+        body.write(false, piece, Callback.from(Callback.InvocationType.NON_BLOCKING, written, cause -> {}));
     }
 
     private ByteBuffer prefix() {
@@ -128,18 +164,17 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
 
     @Override
     public void onComplete(Result result) {
-
         RaftTransportException failure = failureOf(result);
         if (failure == null) {
             delivery.delivered();
-            pump.stop(() -> outcome.complete(null));
+            outcome.complete(null);
         } else {
             if (isRefusal(result.getResponse())) {
                 delivery.refused(failure);
             } else {
                 delivery.failed(failure);
             }
-            pump.stop(() -> outcome.completeExceptionally(failure));
+            outcome.completeExceptionally(failure);
         }
     }
 

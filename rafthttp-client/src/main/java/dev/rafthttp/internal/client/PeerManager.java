@@ -9,7 +9,6 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -19,7 +18,6 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
-import dev.rafthttp.internal.snapshot.SeekableData;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.CloseDeadline;
@@ -28,15 +26,12 @@ import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
-import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
-import java.nio.channels.SeekableByteChannel;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -47,7 +42,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -247,81 +241,18 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public CompletionStage<Void> sendSnapshot(Message message, Path data) {
-        return sendSnapshot(message.getTo(), Envelope.NO_GROUP, message, data);
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Envelope snapshot, Path data) {
-        return sendSnapshot(snapshot.peer().value(), snapshot.group(), snapshot.message(), data);
-    }
-
-    private CompletionStage<Void> sendSnapshot(long to, long group, Message message, Path data) {
-        checkSnapshot(message, 0);
-        try {
-            return sendSnapshot(to, group, message, SeekableData.open(data));
-        } catch (IOException e) {
-            return CompletableFuture.failedStage(unreadable(to, group, message, e));
+    public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
+        Message message = snapshot.message();
+        if (message.getType() != MessageType.MsgSnap) {
+            throw new IllegalArgumentException("the message is a " + message.getType() + ": expected a MsgSnap");
         }
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Message message, SeekableByteChannel data) {
-        return sendSnapshot(message.getTo(), Envelope.NO_GROUP, message, data);
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Envelope snapshot, SeekableByteChannel data) {
-        return sendSnapshot(snapshot.peer().value(), snapshot.group(), snapshot.message(), data);
-    }
-
-    private CompletionStage<Void> sendSnapshot(long to, long group, Message message, SeekableByteChannel data) {
-        checkSnapshot(message, 0);
-        try {
-            return sendSnapshot(to, group, message, new SeekableData(data), data.size());
-        } catch (IOException e) {
-            return SnapshotSender.unsent(data, unreadable(to, group, message, e));
-        }
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
-        return sendSnapshot(message.getTo(), Envelope.NO_GROUP, message, data, size);
-    }
-
-    @Override
-    public CompletionStage<Void> sendSnapshot(Envelope snapshot, InputStream data, long size) {
-        return sendSnapshot(snapshot.peer().value(), snapshot.group(), snapshot.message(), data, size);
-    }
-
-    /** @param to may be 0, which no envelope can hold */
-    private CompletionStage<Void> sendSnapshot(long to, long group, Message message, InputStream data, long size) {
-        checkSnapshot(message, size);
-        PeerConnections peer = peers.find(to);
+        PeerConnections peer = peers.find(snapshot.peer().value());
         if (peer != null) {
-            return peer.snapshots().send(group, message, data, size);
+            return peer.snapshots().send(snapshot.group(), message, data);
         }
-        if (to != 0) {
-            droppedForUnknown(new Envelope(new MemberId(to), group, message));
-        }
+        droppedForUnknown(snapshot);
         return SnapshotSender.unsent(
-                data, new PeerUnreachableException("member " + Long.toHexString(to) + " is not a peer"));
-    }
-
-    private static void checkSnapshot(Message message, long size) {
-        if (message.getType() != MessageType.MsgSnap || size < -1) {
-            throw new IllegalArgumentException(
-                    "a snapshot is a MsgSnap with 0 or more bytes of data, or -1 if unknown, not a " + message.getType()
-                            + " with " + size);
-        }
-    }
-
-    private RaftTransportException unreadable(long to, long group, Message message, IOException cause) {
-        if (to != 0) {
-            environment.reports().snapshot(new Envelope(new MemberId(to), group, message), SnapshotStatus.FAILURE);
-        }
-        return new PeerUnreachableException(
-                "the data of the snapshot to member " + Long.toHexString(to) + " cannot be read: " + cause, cause);
+                data, new PeerUnreachableException("member " + snapshot.peer() + " is not a peer"));
     }
 
     @Override

@@ -1,18 +1,24 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.spi.AsyncSnapshotData;
-import java.io.IOException;
+import dev.rafthttp.spi.SnapshotSource;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** Snapshot data whose parts arrive when a test says so. A read before that fails, as a thread would have to wait. */
-final class ArrivingParts extends AsyncSnapshotData {
+/** Snapshot data whose parts arrive when a test says so. */
+final class ArrivingParts implements SnapshotSource {
+    private final long size;
+
     // Guarded by this.
     private final Queue<byte[]> parts = new ArrayDeque<>();
     private @Nullable Runnable arrived;
     private boolean ended;
     private boolean closed;
+
+    ArrivingParts(long size) {
+        this.size = size;
+    }
 
     /** Lets a part arrive, which is read as one. */
     void arrive(byte[] part) {
@@ -51,31 +57,29 @@ final class ArrivingParts extends AsyncSnapshotData {
     }
 
     @Override
-    public synchronized boolean isReadable(Runnable ready) {
-        if (!parts.isEmpty() || ended) {
-            return true;
+    public long size() {
+        return size;
+    }
+
+    @Override
+    public void demand(Runnable readable) {
+        synchronized (this) {
+            if (parts.isEmpty() && !ended) {
+                arrived = readable;
+                return;
+            }
         }
-        arrived = ready;
-        return false;
+        readable.run();
     }
 
     @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
-
-    @Override
-    public synchronized int read(byte[] target, int offset, int length) throws IOException {
+    public synchronized int read(long position, ByteBuffer target) {
         byte[] part = parts.poll();
-        if (part != null) {
-            System.arraycopy(part, 0, target, offset, part.length);
-            return part.length;
+        if (part == null) {
+            return ended ? -1 : 0;
         }
-        if (ended) {
-            return -1;
-        }
-        throw new IOException("a thread would have to wait");
+        target.put(part);
+        return part.length;
     }
 
     @Override

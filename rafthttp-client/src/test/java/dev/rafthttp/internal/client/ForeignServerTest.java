@@ -17,10 +17,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.spi.SnapshotSource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -126,7 +128,7 @@ class ForeignServerTest extends DialFixture {
         start(config(), peer.url());
 
         manager.send(snapshot(1));
-        CompletionStage<Void> sent = manager.sendSnapshot(snapshot(2), new ByteArrayInputStream(new byte[10]), 10);
+        CompletionStage<Void> sent = manager.sendSnapshot(Envelope.of(snapshot(2)), SnapshotSource.of(new ByteArrayInputStream(new byte[10]), 10));
 
         assertThat(sent)
                 .failsWithin(Duration.ofSeconds(30))
@@ -174,7 +176,7 @@ class ForeignServerTest extends DialFixture {
             if (request.equals(POST)) {
                 manager.send(snapshot(1));
             } else if (request.equals(SNAPSHOT)) {
-                manager.sendSnapshot(snapshot(1), new ByteArrayInputStream(new byte[1]), 1)
+                manager.sendSnapshot(Envelope.of(snapshot(1)), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1))
                         .exceptionally(refused -> null)
                         .toCompletableFuture()
                         .join();

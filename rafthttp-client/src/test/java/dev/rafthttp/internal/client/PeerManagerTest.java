@@ -16,6 +16,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -24,6 +25,7 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayInputStream;
@@ -551,7 +553,7 @@ class PeerManagerTest {
         configure(Transports.pullConfig().peerDialect(dialect));
         manager.addPeer(REMOTE, List.of(peer.url()));
         manager.start();
-        CompletionStage<Void> snapshot = manager.sendSnapshot(snapshot(1), new ByteArrayInputStream(new byte[10]), 10);
+        CompletionStage<Void> snapshot = manager.sendSnapshot(Envelope.of(snapshot(1)), SnapshotSource.of(new ByteArrayInputStream(new byte[10]), 10));
         String stream = dialect == Dialect.PUSH ? ScriptedPeer.STREAM_MESSAGE : ScriptedPeer.PULL_MESSAGE;
         await().until(() -> !peer.requests(stream).isEmpty()
                 && !peer.requests(ScriptedPeer.SNAPSHOT).isEmpty());

@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.Lane;
@@ -29,6 +30,7 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.ByteArrayInputStream;
@@ -123,6 +125,10 @@ class SnapshotSenderIT {
     }
 
     /** When all threads have ended, nothing more can be reported. */
+    private CompletionStage<Void> send(Message message, InputStream data, long size) {
+        return manager.sendSnapshot(Envelope.of(message), SnapshotSource.of(data, size));
+    }
+
     private void expectReported(SnapshotStatus... statuses) {
         await().until(() -> reports.snapshots().size() >= statuses.length);
         manager.close();
@@ -133,19 +139,19 @@ class SnapshotSenderIT {
     void shouldBeInThePipelinesAccountWhateverBecomesOfIt() throws Exception {
         respond(NO_CONTENT);
         start(config());
-        expectTaken(manager.sendSnapshot(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
+        expectTaken(send(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.PIPELINE).delivered()).isEqualTo(1);
 
         respond("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
-        failureOf(manager.sendSnapshot(snapshot(2), new ByteArrayInputStream(new byte[10]), 10));
+        failureOf(send(snapshot(2), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(2);
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.REFUSED, 1L));
 
         peer.on(SNAPSHOT, (headers, in, out) -> {
             throw new SocketException("crash");
         });
-        failureOf(manager.sendSnapshot(snapshot(3), new ByteArrayInputStream(new byte[10]), 10));
+        failureOf(send(snapshot(3), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(3);
         assertThat(lane(manager, Lane.PIPELINE).inDoubt()).isEqualTo(1);
     }
@@ -171,7 +177,7 @@ class SnapshotSenderIT {
             manager.addPeer(REMOTE, List.of(peer.url()));
             manager.start();
 
-            assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, 10)))
+            assertThat(failureOf(send(snapshot(1), snapshotData, 10)))
                     .hasMessageEndingWith("cannot be sent: java.lang.OutOfMemoryError: of this test");
 
             expectReported(SnapshotStatus.FAILURE);
@@ -183,8 +189,8 @@ class SnapshotSenderIT {
     void shouldReadOnlyWhatHasArrivedWhenSnapshotDataArrivesInParts() throws Exception {
         respond(NO_CONTENT);
         start(config());
-        ArrivingParts snapshotData = new ArrivingParts();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, 5);
+        ArrivingParts snapshotData = new ArrivingParts(5);
+        CompletionStage<Void> outcome = manager.sendSnapshot(Envelope.of(snapshot(1)), snapshotData);
 
         await().until(snapshotData::isAwaited);
         snapshotData.arrive(new byte[] {1, 2, 3});
@@ -205,8 +211,8 @@ class SnapshotSenderIT {
     void shouldEndAtOnceWhenThePeerRefusesWhileNothingArrives() throws Exception {
         respondEarly(1, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
         start(config());
-        ArrivingParts snapshotData = new ArrivingParts();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, 5);
+        ArrivingParts snapshotData = new ArrivingParts(5);
+        CompletionStage<Void> outcome = manager.sendSnapshot(Envelope.of(snapshot(1)), snapshotData);
 
         assertThat(failureOf(outcome)).hasMessageContaining("500");
         assertThat(snapshotData.isClosed()).isTrue();
@@ -218,7 +224,7 @@ class SnapshotSenderIT {
     void shouldCountDroppedAndNotSentWhenThePeerRefusesTheConnection() throws Exception {
         manager = Transports.started(config(), reports, NOWHERE);
 
-        failureOf(manager.sendSnapshot(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
+        failureOf(send(snapshot(1), new ByteArrayInputStream(new byte[10]), 10));
 
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.UNREACHABLE, 1L));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isZero();
@@ -239,7 +245,7 @@ class SnapshotSenderIT {
         manager.addPeer(new MemberId(message.getTo()), List.of(peer.url()));
         manager.start();
 
-        expectTaken(manager.sendSnapshot(
+        expectTaken(send(
                 message, new ByteArrayInputStream(golden, end, golden.length - end), golden.length - end));
 
         assertThat(bodies).singleElement().satisfies(body -> {
@@ -269,9 +275,9 @@ class SnapshotSenderIT {
         TestSnapshotData known = TestSnapshotData.of(size);
         TestSnapshotData unknown = TestSnapshotData.of(size);
 
-        expectTaken(manager.sendSnapshot(snapshot(1), known, size));
+        expectTaken(send(snapshot(1), known, size));
         assertThat(known.isClosed()).isTrue();
-        expectTaken(manager.sendSnapshot(snapshot(1), unknown, -1));
+        expectTaken(send(snapshot(1), unknown, -1));
         assertThat(unknown.isClosed()).isTrue();
 
         assertThat(bodies)
@@ -290,7 +296,7 @@ class SnapshotSenderIT {
         start(pullConfig().snapshotRate(rate));
         long start = System.nanoTime();
 
-        expectTaken(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(rate / 2), rate / 2));
+        expectTaken(send(snapshot(1), TestSnapshotData.of(rate / 2), rate / 2));
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(300));
         assertThat(bodies)
@@ -324,7 +330,7 @@ class SnapshotSenderIT {
             respondEarly(read, response);
             TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-            assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
+            assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
                     .isInstanceOf(type);
 
             assertThat(snapshotData.isClosed()).isTrue();
@@ -339,7 +345,7 @@ class SnapshotSenderIT {
         respond("HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 4\r\n\r\nfull");
         start(config());
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(7), 7)))
+        assertThat(failureOf(send(snapshot(1), TestSnapshotData.of(7), 7)))
                 .hasMessage("peer b2 at " + peer.url() + " responded with 500 \"full\"");
 
         expectReported(SnapshotStatus.FAILURE);
@@ -351,7 +357,7 @@ class SnapshotSenderIT {
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class);
 
         assertThat(snapshotData.isClosed()).isTrue();
@@ -368,7 +374,7 @@ class SnapshotSenderIT {
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessageStartingWith("the snapshot to peer b2 at " + peer.url() + " was not sent completely: ");
 
@@ -381,7 +387,7 @@ class SnapshotSenderIT {
         manager = Transports.started(config(), reports, NOWHERE);
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class);
 
         assertThat(snapshotData.isClosed()).isTrue();
@@ -413,7 +419,7 @@ class SnapshotSenderIT {
         respond(NO_CONTENT);
         start(config());
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, size)))
+        assertThat(failureOf(send(snapshot(1), snapshotData, size)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("the snapshot to peer b2 was not sent completely: " + why);
 
@@ -430,7 +436,7 @@ class SnapshotSenderIT {
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessageContaining("TimeoutException");
 
@@ -448,7 +454,7 @@ class SnapshotSenderIT {
         });
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), TestSnapshotData.of(7), 7)))
+        assertThat(failureOf(send(snapshot(1), TestSnapshotData.of(7), 7)))
                 .hasMessageContaining("TimeoutException");
 
         await().until(() -> !bodies.isEmpty());
@@ -461,7 +467,7 @@ class SnapshotSenderIT {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
+        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
         await().until(() -> snapshotData.position() > 0);
 
         manager.removePeer(REMOTE);
@@ -476,7 +482,7 @@ class SnapshotSenderIT {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
+        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
         await().until(() -> snapshotData.position() > 0);
 
         manager.close();
@@ -491,7 +497,7 @@ class SnapshotSenderIT {
         respond(NO_CONTENT);
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.blocking(100_000);
-        CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
+        CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
         await().until(snapshotData::isBlocked);
 
         manager.removePeer(REMOTE);
@@ -510,7 +516,7 @@ class SnapshotSenderIT {
         int snapshots = 200;
         for (int i = 0; i < snapshots; i++) {
             TestSnapshotData snapshotData = TestSnapshotData.of(i * 500L);
-            CompletionStage<Void> outcome = manager.sendSnapshot(snapshot(1), snapshotData, -1);
+            CompletionStage<Void> outcome = send(snapshot(1), snapshotData, -1);
             int turns = i % 40 * 50;
             for (int turn = 0; turn < turns; turn++) {
                 Thread.onSpinWait();
@@ -527,12 +533,12 @@ class SnapshotSenderIT {
     @Test
     void shouldLetOtherMessagesThroughWhenASnapshotStandsStill() {
         peer.acceptStreams().on(SNAPSHOT, (headers, in, out) -> awaitRelease());
-        start(config().concurrentSnapshots(8));
+        start(config());
         await().until(() -> lane(manager, Lane.MESSAGE).attached());
         for (int i = 0; i < 8; i++) {
-            manager.sendSnapshot(snapshot(i), TestSnapshotData.endless(), -1);
+            send(snapshot(i), TestSnapshotData.endless(), -1);
         }
-        await().until(() -> peer.requests(SNAPSHOT).size() == 8);
+        await().until(() -> peer.requests(SNAPSHOT).size() == 1);
 
         manager.send(heartbeat(7));
 
@@ -544,11 +550,11 @@ class SnapshotSenderIT {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(config());
         for (int i = 0; i < 8; i++) {
-            manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
+            send(snapshot(1), TestSnapshotData.endless(), -1);
         }
         TestSnapshotData ninth = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), ninth, -1)))
+        assertThat(failureOf(send(snapshot(1), ninth, -1)))
                 .hasMessage("8 snapshots are already being sent to peer b2, which is the limit");
 
         assertThat(ninth.isClosed()).isTrue();
@@ -559,14 +565,14 @@ class SnapshotSenderIT {
     void shouldNotWaitForTheDataToCloseWhenAQueuedSnapshotIsGivenUp() throws Exception {
         peer.on(SNAPSHOT, (headers, in, out) -> awaitRelease());
         start(pullConfig().concurrentSnapshots(1));
-        manager.sendSnapshot(snapshot(1), TestSnapshotData.endless(), -1);
+        send(snapshot(1), TestSnapshotData.endless(), -1);
         InputStream slowToClose = new ByteArrayInputStream(new byte[1]) {
             @Override
             public void close() throws IOException {
                 awaitRelease();
             }
         };
-        CompletionStage<Void> queued = manager.sendSnapshot(snapshot(2), slowToClose, 1);
+        CompletionStage<Void> queued = send(snapshot(2), slowToClose, 1);
 
         manager.removePeer(REMOTE);
 
@@ -581,7 +587,7 @@ class SnapshotSenderIT {
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
         assertThat(failureOf(
-                        manager.sendSnapshot(snapshot(1).toBuilder().setTo(0xee).build(), snapshotData, -1)))
+                        send(snapshot(1).toBuilder().setTo(0xee).build(), snapshotData, -1)))
                 .hasMessage("member ee is not a peer");
 
         assertThat(snapshotData.isClosed()).isTrue();
@@ -594,11 +600,11 @@ class SnapshotSenderIT {
         TestSnapshotData early = TestSnapshotData.endless();
         TestSnapshotData late = TestSnapshotData.endless();
 
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), early, -1)))
+        assertThat(failureOf(send(snapshot(1), early, -1)))
                 .hasMessage("no snapshot is sent to peer b2 before the transport is started, or after it is closed");
         await().until(() -> reports.snapshots().size() == 1);
         manager.close();
-        assertThat(failureOf(manager.sendSnapshot(snapshot(1), late, -1)))
+        assertThat(failureOf(send(snapshot(1), late, -1)))
                 .hasMessage("peer b2 has been removed or closed");
 
         assertThat(early.isClosed()).isTrue();
@@ -610,12 +616,12 @@ class SnapshotSenderIT {
     void shouldThrowAndLeaveTheSnapshotDataAloneWhenAnArgumentIsWrong() {
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThatThrownBy(() -> manager.sendSnapshot(heartbeat(1), snapshotData, -1))
+        assertThatThrownBy(() -> send(heartbeat(1), snapshotData, -1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("not a MsgHeartbeat with -1");
-        assertThatThrownBy(() -> manager.sendSnapshot(snapshot(1), snapshotData, -2))
+                .hasMessageContaining("the message is a MsgHeartbeat");
+        assertThatThrownBy(() -> send(snapshot(1), snapshotData, -2))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("not a MsgSnap with -2");
+                .hasMessageContaining("size is -2");
 
         assertThat(snapshotData.isClosed()).isFalse();
         assertThat(reports.snapshots()).isEmpty();

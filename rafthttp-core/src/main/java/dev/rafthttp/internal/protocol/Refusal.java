@@ -5,7 +5,6 @@ import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.spi.SnapshotStoreException;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -187,7 +186,7 @@ public enum Refusal {
     /** The refusal of a snapshot that its receiver has not taken. In a relay the cause is the outcome at the other end. */
     public static Refusal ofSnapshot(Throwable cause) {
         Refusal own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
-        return of(Asked.POST, cause).orElse(cause instanceof SnapshotStoreException ? SNAPSHOT_NOT_SAVED : own);
+        return of(Asked.POST, cause).orElse(own);
     }
 
     /** The refusal that a member's response states, with a cause in parentheses or without; empty if it is none of these. */

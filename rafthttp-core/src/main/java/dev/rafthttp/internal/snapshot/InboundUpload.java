@@ -25,15 +25,12 @@ import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.Compression;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.spi.SnapshotStoreException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -42,6 +39,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,9 +50,6 @@ import org.slf4j.LoggerFactory;
  */
 final class InboundUpload {
     private static final Logger LOG = LoggerFactory.getLogger(InboundUpload.class);
-
-    /** How much is written before a sync begins, and before the free space is looked at again. */
-    private static final long STRIDE_BYTES = 8 << 20;
 
     /** How long a request waits for work under way. Far below the timeouts of senders and proxies. */
     private static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -68,8 +63,8 @@ final class InboundUpload {
 
     private final PeerEnvironment environment;
     private final Executor owner;
-    private final UploadFolder folder;
-    private final SnapshotReceiver receiver;
+    private final StagingDirectory directory;
+    private final Supplier<StagedSnapshot> staging;
     private final Peer sender;
     private final long group;
     private final long term;
@@ -107,21 +102,27 @@ final class InboundUpload {
     InboundUpload(
             PeerEnvironment environment,
             Executor owner,
-            UploadFolder folder,
-            SnapshotReceiver receiver,
+            StagingDirectory directory,
+            Supplier<StagedSnapshot> staging,
             Peer sender,
             Offer offer)
             throws IOException {
         this.environment = environment;
         this.owner = owner;
-        this.folder = folder;
-        this.receiver = receiver;
+        this.directory = directory;
+        this.staging = staging;
         this.sender = sender;
         group = offer.group();
         term = offer.term();
         index = offer.index();
-        path = folder.pathOf(sender.id(), offer);
-        file = new PartialFile(path);
+        path = directory.pathOf(sender.id(), offer);
+        directory.acquire(path);
+        try {
+            file = new PartialFile(path);
+        } catch (IOException e) {
+            directory.release(path);
+            throw e;
+        }
         receipt = sender.receivingSnapshot(group, term, index);
         receipt.meter().enter(State.RESUMING);
         inBackground(file::load, () -> enter(Phase.OPEN));
@@ -193,7 +194,7 @@ final class InboundUpload {
             receipt.meter().retried(RetryReason.CONNECTION, "offered again at byte " + file.length());
         }
         announced = offer.length();
-        folder.requireFree(announced - file.length());
+        directory.reserve(announced - file.length());
         // Without TLS, whoever knows the ID can write to the upload.
         id = UUID.randomUUID().toString();
         receipt.meter().setTotal(announced);
@@ -253,11 +254,11 @@ final class InboundUpload {
                 PartCompressor.contentOf(part, environment.config().compression(), maxPartBytes());
         int bytes = content.stream().mapToInt(ByteBuffer::remaining).sum();
         if (announced >= 0 && file.length() + bytes > announced) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.INVALID_UPLOAD, "the part at byte " + part.offset() + " ends after byte " + announced);
         }
         if (bytes > allowance) {
-            allowance = Math.min(folder.requireFree(bytes), STRIDE_BYTES);
+            allowance = directory.reserve(bytes);
         }
         for (ByteBuffer piece : content) {
             file.append(piece);
@@ -269,7 +270,7 @@ final class InboundUpload {
 
     /** The disk works while the data arrives, so that little is left for the end. */
     private void syncIfDue() {
-        if (!isSyncing && phase == Phase.OPEN && file.length() - syncedUpTo >= STRIDE_BYTES) {
+        if (!isSyncing && phase == Phase.OPEN && file.length() - syncedUpTo >= StagingDirectory.STRIDE_BYTES) {
             isSyncing = true;
             syncedUpTo = file.length();
             inBackground(file::sync, () -> {
@@ -291,7 +292,7 @@ final class InboundUpload {
         if (!request.sha256().equals(file.digest())) {
             String why = "the " + file.length() + " bytes do not match their SHA-256, and are deleted";
             receipt.meter().retried(RetryReason.DAMAGED, why);
-            throw new UploadRefusedException(Refusal.DIGEST_MISMATCH, why);
+            throw new SnapshotRejectedException(Refusal.DIGEST_MISMATCH, why);
         }
         refuseEarly(lost());
         enter(Phase.COMPLETING);
@@ -306,20 +307,17 @@ final class InboundUpload {
         // Not the share of the sender's streams: without TLS, anybody can upload in its name.
         MemoryBudget.Charge charge =
                 environment.received().shareOf(Optional.empty()).open();
-        Path taken = UploadFolder.takenPathOf(path);
+        StagedSnapshot staged = staging.get();
         CompletionStage<Void> outcome;
         try {
-            Message message = extract(charge, taken);
+            Message message = extract(charge, staged.file());
             sender.acceptSnapshot(message);
-            outcome = Objects.requireNonNull(
-                    group == Envelope.NO_GROUP
-                            ? receiver.receive(message, taken)
-                            : receiver.receive(new Envelope(sender.id(), group, message), taken),
-                    "the receiver of snapshots returned null");
-        } catch (Exception | Error e) {
+            outcome = staged.deliver(new Envelope(sender.id(), group, message));
+        } catch (IOException | RuntimeException | Error e) {
             outcome = CompletableFuture.failedStage(e);
         }
         outcome.whenComplete((done, failure) -> owner.execute(() -> {
+            staged.discard();
             charge.close();
             if (failure == null) {
                 end(Status.DONE, true);
@@ -335,7 +333,7 @@ final class InboundUpload {
         long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
         int limit = environment.config().maxPostBytes();
         if (bytes < 0 || bytes > Math.min(limit, end)) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.SNAPSHOT_NO_MESSAGE,
                     "a message of " + Long.toUnsignedString(bytes) + " bytes in an upload of " + file.length()
                             + ", with a limit of " + limit);
@@ -346,36 +344,35 @@ final class InboundUpload {
             // Until the long sync is over, a crash loses nothing.
             file.sync();
             if (sender.isClosed()) {
-                throw new UploadRefusedException(
+                throw new SnapshotRejectedException(
                         Refusal.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
+            // From here on no upload resumes from it, because Raft may hear of it.
             SafeFiles.rename(path, taken);
             file.truncate(end - bytes);
             file.sync();
             file.close();
-        } catch (UploadRefusedException e) {
-            throw e;
         } catch (IOException e) {
-            throw new SnapshotStoreException(e);
+            throw SnapshotRejectedException.notSaved(e);
         }
         return message;
     }
 
-    private Message parse(ByteString encoded, MemoryBudget.Charge charge) throws UploadRefusedException {
+    private Message parse(ByteString encoded, MemoryBudget.Charge charge) throws SnapshotRejectedException {
         Message message;
         try {
             message = SnapshotMessages.parse(encoded, environment.config().maxPostBytes(), charge);
         } catch (IOException | FrameTooLargeException e) {
-            throw new UploadRefusedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
+            throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }
         Optional<DropReason> broken = sender.checkSnapshot(group, message);
         if (broken.isPresent()) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.of(broken.get()), broken.get().label());
         }
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         if (metadata.getTerm() != term || metadata.getIndex() != index) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.INVALID_UPLOAD, "its message is of another term or index than its offer");
         }
         return message;
@@ -397,10 +394,7 @@ final class InboundUpload {
     }
 
     private void failOnDisk(Throwable cause) {
-        fail(
-                cause instanceof IOException io && !(io instanceof UploadRefusedException)
-                        ? new SnapshotStoreException(io)
-                        : cause);
+        fail(cause instanceof IOException io ? SnapshotRejectedException.notSaved(io) : cause);
     }
 
     private static Refused refusalFor(Throwable cause) {
@@ -408,7 +402,7 @@ final class InboundUpload {
         Refusal refusal =
                 cause instanceof MemoryLimitException ? Refusal.SNAPSHOT_OUT_OF_MEMORY : Refusal.ofSnapshot(cause);
         return new Refused(
-                cause instanceof UploadRefusedException refused ? refused.refusal() : refusal,
+                cause instanceof SnapshotRejectedException refused ? refused.refusal() : refusal,
                 String.valueOf(cause.getMessage()));
     }
 
@@ -419,13 +413,13 @@ final class InboundUpload {
         result = outcome;
         lastRequestNanos = environment.scheduler().nanoTime();
         try {
+            directory.release(path);
             file.close();
-            Files.deleteIfExists(UploadFolder.takenPathOf(path));
             if (deletes || (Files.exists(path) && Files.size(path) == 0)) {
                 Files.deleteIfExists(path);
             }
             if (outcome == Status.DONE) {
-                folder.deleteUpTo(group, index);
+                directory.deleteUpTo(group, index);
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());

@@ -61,10 +61,10 @@ final class PartCompressor implements AutoCloseable {
      * The content of a part.
      *
      * @param limit the most bytes that it may have
-     * @throws UploadRefusedException if it is compressed, and corrupt or above the limit
+     * @throws SnapshotRejectedException if it is compressed, and corrupt or above the limit
      */
     static List<ByteBuffer> contentOf(Part part, Optional<Compression> compression, int limit)
-            throws UploadRefusedException {
+            throws SnapshotRejectedException {
         if (!part.isCompressed()) {
             return part.body();
         }
@@ -80,7 +80,7 @@ final class PartCompressor implements AutoCloseable {
                 throw new IOException("it has more than the limit of " + limit + " bytes");
             }
         } catch (IOException e) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.INVALID_UPLOAD,
                     "the part at byte " + part.offset() + " cannot be decompressed: " + e.getMessage());
         }

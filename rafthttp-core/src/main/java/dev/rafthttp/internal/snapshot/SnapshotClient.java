@@ -6,7 +6,6 @@ import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
-import java.io.InputStream;
 import java.net.URI;
 
 /** Makes the HTTP requests for the snapshots to one peer. Any thread; no method blocks. */
@@ -22,13 +21,8 @@ public interface SnapshotClient {
      */
     Cancellable request(URI url, UploadRequest request, Outcome outcome);
 
-    /**
-     * Prepares etcd's single {@code POST /raft/snapshot}.
-     *
-     * @param size of the data in bytes; -1 if unknown
-     */
-    SnapshotTransfer post(
-            Message message, InputStream data, long size, SnapshotDelivery delivery, SnapshotScheduler pacing);
+    /** Prepares etcd's single {@code POST /raft/snapshot}. */
+    SnapshotTransfer post(Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler pacing);
 
     /** How a request ended. */
     interface Outcome {

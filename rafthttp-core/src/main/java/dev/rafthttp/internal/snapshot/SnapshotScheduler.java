@@ -35,12 +35,15 @@ public final class SnapshotScheduler {
     /** By peer, in the order of their turns, so that a peer with a thousand snapshots to get keeps no other waiting. */
     private final Map<MemberId, Set<Ticket>> waiting = new LinkedHashMap<>();
 
-    private final Map<Object, Ticket> running = new HashMap<>();
+    private final Map<Key, Ticket> running = new HashMap<>();
 
     private long bytesPerSecond;
 
     /** Until when the rate has been used up. */
     private long usedUntilNanos;
+
+    /** A group sends one snapshot at a time to a peer, so that it cannot take the slots of all others. */
+    private record Key(MemberId peer, long group) {}
 
     public SnapshotScheduler(TransportConfig config, Clock clock) {
         this.clock = clock;
@@ -100,13 +103,12 @@ public final class SnapshotScheduler {
     /** A snapshot's place in the queue. */
     final class Ticket {
         private final MemberId peer;
-        private final Object key;
+        private final Key key;
         private final Runnable start;
 
-        /** @param key two snapshots with equal keys are not sent at the same time */
-        Ticket(MemberId peer, Object key, Runnable start) {
+        Ticket(MemberId peer, long group, Runnable start) {
             this.peer = peer;
-            this.key = key;
+            this.key = new Key(peer, group);
             this.start = start;
         }
 

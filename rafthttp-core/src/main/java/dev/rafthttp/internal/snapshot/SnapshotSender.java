@@ -2,7 +2,6 @@ package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.Peer;
@@ -11,34 +10,24 @@ import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.SnapshotMetadata;
-import java.io.Closeable;
-import java.io.IOException;
-import java.io.InputStream;
+import dev.rafthttp.spi.SnapshotSource;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends snapshots with their data to one peer; etcd's {@code snapshotSender}. Each waits for its turn, and then goes as a resumable
  * upload, or as one post if the peer takes no uploads. Any thread.
  */
 public final class SnapshotSender {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
-
     private final PeerEnvironment environment;
     private final Peer peer;
     private final SnapshotScheduler scheduler;
     private final SnapshotClient client;
     private final Set<Job> underWay = new CopyOnWriteArraySet<>();
-
-    /** The receiver has one upload for each. A group has one at a time, so that it cannot take the places of all others. */
-    private record Key(MemberId peer, long group, long term, long index) {}
 
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotScheduler scheduler, SnapshotClient client) {
         this.environment = environment;
@@ -48,13 +37,13 @@ public final class SnapshotSender {
     }
 
     /** Does what {@code RaftTransport.sendSnapshot} says. */
-    public CompletionStage<Void> send(long group, Message message, InputStream data, long size) {
+    public CompletionStage<Void> send(long group, Message message, SnapshotSource source) {
+        SourceReader data = new SourceReader(source, environment.executor());
         Job job;
         try {
-            job = new Job(
-                    message, data, size, peer.sendingSnapshot(group, message, underWayIn(group), underWay.size()));
+            job = new Job(message, data, peer.sendingSnapshot(group, message, underWayIn(group), underWay.size()));
         } catch (RaftTransportException e) {
-            return unsent(data, e);
+            return unsent(source, e);
         }
         underWay.add(job);
         job.ticket.enqueue();
@@ -70,18 +59,9 @@ public final class SnapshotSender {
     }
 
     /** Closes the data of a snapshot that is not sent. */
-    public static CompletionStage<Void> unsent(Closeable data, RaftTransportException cause) {
-        close(data);
+    public static CompletionStage<Void> unsent(SnapshotSource source, RaftTransportException cause) {
+        SourceReader.close(source);
         return CompletableFuture.failedStage(cause);
-    }
-
-    /** Closes snapshot data. A failure changes nothing about the snapshot. */
-    public static void close(Closeable data) {
-        try {
-            data.close();
-        } catch (IOException | RuntimeException | Error e) {
-            LOG.debug("the data of a snapshot was not closed cleanly", e);
-        }
     }
 
     /** Ends the snapshots that are under way. Call after the peer was closed, so that no more begin. */
@@ -98,8 +78,7 @@ public final class SnapshotSender {
     /** One snapshot, from the queue to its outcome. */
     private final class Job {
         private final Message message;
-        private final InputStream data;
-        private final long size;
+        private final SourceReader data;
         private final SnapshotDelivery delivery;
         private final SnapshotScheduler.Ticket ticket;
         private final CompletableFuture<Void> outcome = new CompletableFuture<>();
@@ -108,29 +87,22 @@ public final class SnapshotSender {
         private @Nullable SnapshotTransfer transfer;
         private @Nullable RaftTransportException endCause;
 
-        Job(Message message, InputStream data, long size, SnapshotDelivery delivery) {
+        Job(Message message, SourceReader data, SnapshotDelivery delivery) {
             this.message = message;
             this.data = data;
-            this.size = size;
             this.delivery = delivery;
-            SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            Key key = delivery.group() == Envelope.NO_GROUP
-                    ? new Key(peer.id(), Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex())
-                    : new Key(peer.id(), delivery.group(), 0, 0);
-            ticket = peer.dialect() == Dialect.PUSH
-                    ? scheduler.new Ticket(peer.id(), key, this::upload)
-                    : scheduler.new Ticket(peer.id(), this, this::post);
-            delivery.meter().setTotal(size < 0 ? -1 : size + message.getSerializedSize() + Long.BYTES);
+            ticket = scheduler
+            .new Ticket(peer.id(), delivery.group(), peer.dialect() == Dialect.PUSH ? this::upload : this::post);
+            delivery.meter().setTotal(data.size() < 0 ? -1 : data.size() + message.getSerializedSize() + Long.BYTES);
         }
 
         private void upload() {
-            run(() -> new SnapshotUpload(
-                    environment, peer, scheduler, client, message, data, size, delivery, this::post));
+            run(() -> new SnapshotUpload(environment, peer, scheduler, client, message, data, delivery, this::post));
         }
 
         private void post() {
             if (delivery.group() == Envelope.NO_GROUP) {
-                run(() -> client.post(message, data, size, delivery, scheduler));
+                run(() -> client.post(message, data, delivery, scheduler));
             } else {
                 fail(new PeerUnreachableException("peer " + peer.id() + " takes no uploads, which the snapshot"
                         + LogText.ofGroup(delivery.group()) + " needs"));
@@ -186,25 +158,23 @@ public final class SnapshotSender {
             }
         }
 
-        /** Fails the snapshot while no transfer has its data. */
+        /** Fails the snapshot while it has no transfer. */
         private void fail(RaftTransportException cause) {
             delivery.failed(cause);
-            // The close may block, and the caller may be closing the transport.
-            environment.executor().execute(() -> {
-                close(data);
-                finish(cause);
-            });
+            finish(cause);
         }
 
         private void finish(@Nullable Throwable failure) {
-            underWay.remove(this);
             // Not on this stack: a long queue of snapshots that all fail at once would overflow it.
             environment.executor().execute(ticket::release);
-            if (failure == null) {
-                outcome.complete(null);
-            } else {
-                outcome.completeExceptionally(failure);
-            }
+            data.close(() -> {
+                underWay.remove(this);
+                if (failure == null) {
+                    outcome.complete(null);
+                } else {
+                    outcome.completeExceptionally(failure);
+                }
+            });
         }
     }
 

@@ -4,12 +4,12 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import java.util.concurrent.CompletionStage;
 
-/** One way of sending a snapshot. It closes the data, and tells its {@link SnapshotDelivery} how it ended. Any thread. */
+/** One way of sending a snapshot. It reports the outcome to its {@link SnapshotDelivery}. Any thread. */
 public interface SnapshotTransfer {
     /**
      * Begins to send. Call once.
      *
-     * @return completed with the outcome, after the data was closed
+     * @return completed with the outcome
      */
     CompletionStage<Void> send();
 

@@ -25,17 +25,13 @@ import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.spi.AsyncSnapshotData;
 import dev.rafthttp.spi.Compression;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -85,7 +81,7 @@ final class SnapshotUpload implements SnapshotTransfer {
     private final SnapshotScheduler pacing;
     private final SnapshotClient client;
     private final SnapshotMetadata metadata;
-    private final InputStream data;
+    private final SourceReader data;
     private final SnapshotDelivery delivery;
     private final SnapshotMeter meter;
     private final Runnable fallback;
@@ -112,7 +108,6 @@ final class SnapshotUpload implements SnapshotTransfer {
     private int reserved;
 
     private boolean isReading;
-    private boolean awaitsData;
 
     /** No request begins until this timer has run. */
     private @Nullable Pause pause;
@@ -132,7 +127,6 @@ final class SnapshotUpload implements SnapshotTransfer {
     private int failures;
     private int rewinds;
     private @Nullable RaftTransportException lastError;
-    private @Nullable RaftTransportException failure;
 
     /** @param fallback takes over, with the data untouched, if the peer takes no uploads. This transfer then has no outcome */
     SnapshotUpload(
@@ -141,8 +135,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             SnapshotScheduler pacing,
             SnapshotClient client,
             Message message,
-            InputStream data,
-            long size,
+            SourceReader data,
             SnapshotDelivery delivery,
             Runnable fallback) {
         this.environment = environment;
@@ -157,7 +150,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         this.fallback = fallback;
         int maxPartBytes = UploadRequest.maxPartBytes(environment.received().maxBytes());
         owner = new LimitedExecutor(environment.executor(), 1);
-        buffer = new UploadBuffer(message, data, size, (UploadRequest.MAX_PARTS + 1) * maxPartBytes);
+        buffer = new UploadBuffer(message, data.size(), (UploadRequest.MAX_PARTS + 1) * maxPartBytes);
         window = new UploadWindow(maxPartBytes);
         backoff = new Backoff(MIN_PAUSE_NANOS, MAX_PAUSE_NANOS, environment.random());
         retryLog = new LogLimiter(scheduler::nanoTime);
@@ -231,51 +224,20 @@ final class SnapshotUpload implements SnapshotTransfer {
     // Reading.
 
     private void read() {
-        if (isReading || awaitsData || !buffer.wantsRead()) {
-            return;
+        if (!isReading && buffer.wantsRead()) {
+            isReading = true;
+            data.read(
+                    buffer.nextRegion(),
+                    count -> post(() -> filled(count)),
+                    cause -> end(error("was not sent completely: " + cause.getMessage(), cause)));
         }
-        if (data instanceof AsyncSnapshotData arriving && !arriving.isReadable(() -> post(() -> awaitsData = false))) {
-            awaitsData = true;
-            return;
-        }
-        Callable<Integer> read = buffer.prepareRead();
-        isReading = true;
-        environment.executor().execute(() -> {
-            try {
-                int count = read.call();
-                afterRead(() -> filled(count));
-            } catch (Exception | Error e) {
-                afterRead(() -> unreadable(e));
-            }
-        });
-    }
-
-    private void afterRead(Runnable event) {
-        owner.execute(() -> {
-            isReading = false;
-            if (phase == Phase.OVER) {
-                completeOutcome();
-            } else {
-                handle(event);
-            }
-        });
     }
 
     private void filled(int count) {
-        try {
-            buffer.filled(count);
-            meter.setTotal(buffer.length());
-            if (count != 0) {
-                progressed();
-            }
-        } catch (IOException e) {
-            unreadable(e);
-        }
-    }
-
-    private void unreadable(Throwable cause) {
-        String why = cause instanceof IOException ? cause.getMessage() : "reading the snapshot data failed: " + cause;
-        fail(error("was not sent completely: " + why, cause));
+        isReading = false;
+        buffer.filled(count);
+        meter.setTotal(buffer.length());
+        progressed();
     }
 
     // Resuming.
@@ -320,14 +282,19 @@ final class SnapshotUpload implements SnapshotTransfer {
         }
     }
 
+    private boolean canRewind() {
+        return buffer.start() == 0 || data.canRewind();
+    }
+
     private boolean rewind() {
-        if (!buffer.canRewind() || rewinds++ == MAX_REWINDS) {
-            String why = buffer.canRewind()
+        if (!canRewind() || rewinds++ == MAX_REWINDS) {
+            String why = canRewind()
                     ? "has begun again " + MAX_REWINDS + " times"
                     : "has to begin again, but its data is a stream";
             fail(error(why + afterLastError(), lastError));
             return false;
         }
+        data.rewind();
         buffer.rewind();
         furthest = 0;
         return true;
@@ -512,9 +479,10 @@ final class SnapshotUpload implements SnapshotTransfer {
             meter.add(stored - buffer.start());
             reached(stored);
         } else if (request instanceof Complete) {
+            stop();
             delivery.delivered();
-            finish();
-        } else if (buffer.canRewind()) {
+            outcome.complete(null);
+        } else if (canRewind()) {
             phase = Phase.OFFER;
         } else {
             rewind();
@@ -621,9 +589,9 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     private void fail(RaftTransportException cause) {
         if (phase != Phase.OVER) {
-            failure = cause;
+            stop();
             delivery.failed(cause);
-            finish();
+            outcome.completeExceptionally(cause);
         }
     }
 
@@ -632,23 +600,6 @@ final class SnapshotUpload implements SnapshotTransfer {
         ticks.cancel();
         freeCompressor();
         abortRequests();
-    }
-
-    private void finish() {
-        stop();
-        // This should end a read that blocks.
-        SnapshotSender.close(data);
-        if (!isReading) {
-            completeOutcome();
-        }
-    }
-
-    private void completeOutcome() {
-        if (failure == null) {
-            outcome.complete(null);
-        } else {
-            outcome.completeExceptionally(failure);
-        }
     }
 
     @Override

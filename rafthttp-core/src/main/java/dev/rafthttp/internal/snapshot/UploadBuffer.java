@@ -2,25 +2,20 @@ package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Message;
-import java.io.EOFException;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.List;
-import java.util.concurrent.Callable;
 
 /**
  * The part of an upload's content that has been read and not yet released, in a ring, and the digest of all before it. So a stream
  * that can be read only once is resumed as well as a file.
  *
- * <p>Belongs to the upload's owner. Only a {@link #prepareRead read} runs on another thread, into a region that nobody else uses.
+ * <p>Belongs to the upload's owner. Only a {@link #nextRegion read} runs on another thread, into a region that nobody else uses.
  */
 final class UploadBuffer {
     /** The JDK keeps a direct buffer of the size of a thread's largest read. */
     private static final int READ_BYTES = 128 << 10;
 
-    private final InputStream data;
     private final long size;
     private final ByteBuffer trailer;
     private final byte[] ring;
@@ -31,8 +26,7 @@ final class UploadBuffer {
     private boolean isDataOver;
 
     /** @param size of the data; -1 if unknown */
-    UploadBuffer(Message message, InputStream data, long size, int capacity) {
-        this.data = data;
+    UploadBuffer(Message message, long size, int capacity) {
         this.size = size;
         int messageBytes = message.getSerializedSize();
         trailer = ByteBuffer.allocate(messageBytes + Long.BYTES)
@@ -74,31 +68,19 @@ final class UploadBuffer {
         return !isDataOver && !isFull();
     }
 
-    /** A read of the data, which may block. Its result goes to {@link #filled}. */
-    Callable<Integer> prepareRead() {
-        int from = (int) (end % ring.length);
-        int most = Math.min(READ_BYTES, contiguousSpace());
-        return () -> data.read(ring, from, most);
+    /** Where the next read puts its bytes. Its result goes to {@link #filled}. */
+    ByteBuffer nextRegion() {
+        return ByteBuffer.wrap(ring, (int) (end % ring.length), Math.min(READ_BYTES, contiguousSpace()));
     }
 
     private int contiguousSpace() {
         return (int) Math.min(ring.length - (end - start), ring.length - end % ring.length);
     }
 
-    /**
-     * Takes the result of a read.
-     *
-     * @throws IOException if the data does not have the size that was announced
-     */
-    void filled(int count) throws IOException {
+    /** Takes the result of a read: a number of bytes, or -1 at the end of the data. */
+    void filled(int count) {
         isDataOver = count < 0;
         end += Math.max(0, count);
-        if (size >= 0 && isDataOver && end < size) {
-            throw new EOFException("the snapshot data ended after " + end + " bytes instead of " + size);
-        }
-        if (size >= 0 && end > size) {
-            throw new IOException("the snapshot data has at least " + end + " bytes instead of " + size);
-        }
         appendTrailer();
     }
 
@@ -131,13 +113,8 @@ final class UploadBuffer {
         appendTrailer();
     }
 
-    boolean canRewind() {
-        return start == 0 || (data instanceof Rewindable again && again.canRewind());
-    }
-
     /** Goes back to offset 0. Not during a read. */
     void rewind() {
-        ((Rewindable) data).rewind();
         digest.reset();
         trailer.rewind();
         start = 0;

@@ -11,7 +11,6 @@ import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,7 +48,7 @@ public final class Uploads {
     private final PeerEnvironment environment;
     private final SnapshotReceiver receiver;
     private final Executor owner;
-    private final UploadFolder folder;
+    private final StagingDirectory directory;
     private final List<InboundUpload> uploads = new ArrayList<>();
     private final List<Cancellable> timers = new ArrayList<>();
 
@@ -58,29 +57,26 @@ public final class Uploads {
 
     private boolean closed;
 
-    /**
-     * Nothing runs before {@link #start}.
-     *
-     * @param store whose directory and quota the uploads use
-     * @param receiver takes each upload when it is complete and verified. May also be a {@link SnapshotRetention}
-     */
-    public Uploads(PeerEnvironment environment, FileSnapshotStore store, SnapshotReceiver receiver) {
+    /** Nothing runs before {@link #start}. */
+    public Uploads(PeerEnvironment environment, SnapshotReceiver receiver) {
         this.environment = environment;
         this.receiver = receiver;
         owner = new LimitedExecutor(environment.executor(), 1);
-        folder = new UploadFolder(
-                store,
-                receiver instanceof SnapshotRetention own ? own : SnapshotRetention.NONE,
-                path -> uploads.stream().anyMatch(upload -> upload.uses(path)));
+        directory = new StagingDirectory(receiver);
+    }
+
+    /** A new temporary file for the data of a snapshot. Any thread. */
+    public StagedSnapshot stage() {
+        return new StagedSnapshot(directory, receiver, environment.callback());
     }
 
     /** Cleans the directory, now and from time to time. Call once, before the first request. */
     public void start() {
         owner.execute(() -> {
             if (!closed) {
-                cleanUp(true);
+                cleanUp();
                 every(Math.max(1, timeoutNanos() / 4), this::dropIdle);
-                every(EXPIRY_PERIOD_NANOS, () -> cleanUp(false));
+                every(EXPIRY_PERIOD_NANOS, this::cleanUp);
             }
         });
     }
@@ -123,7 +119,7 @@ public final class Uploads {
         InboundUpload upload;
         try {
             upload = find(sender, request);
-        } catch (UploadRefusedException e) {
+        } catch (SnapshotRejectedException e) {
             responder.accept(new Refused(e.refusal(), String.valueOf(e.getMessage())));
             return;
         } catch (IOException | RuntimeException e) {
@@ -144,29 +140,29 @@ public final class Uploads {
 
     private InboundUpload find(Peer sender, UploadRequest request) throws IOException {
         if (closed) {
-            throw new UploadRefusedException(Refusal.NOT_RUNNING, "closed");
+            throw new SnapshotRejectedException(Refusal.NOT_RUNNING, "closed");
         }
         // The peer of such an upload has been removed, and perhaps added again.
         uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
         if (request instanceof ToUpload named) {
             if (!knows(sender, named.id())) {
-                throw new UploadRefusedException(
+                throw new SnapshotRejectedException(
                         Refusal.UNKNOWN_UPLOAD, unknown().why());
             }
             return Objects.requireNonNull(byId.get(named.id()));
         }
         if (sender.isPaused() || sender.isClosed()) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.SNAPSHOT_NOT_PROCESSED,
                     "peer " + sender.id() + (sender.isClosed() ? " has been removed" : " is paused"));
         }
         Offer offer = (Offer) request;
         if (offer.group() != Envelope.NO_GROUP && !environment.config().groups()) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.INVALID_UPLOAD,
                     "it is" + LogText.ofGroup(offer.group()) + ", and this member takes no groups");
         }
-        Path path = folder.pathOf(sender.id(), offer);
+        Path path = directory.pathOf(sender.id(), offer);
         Optional<InboundUpload> active =
                 uploads.stream().filter(upload -> upload.uses(path)).findAny();
         return active.isPresent() ? active.get() : begin(sender, offer);
@@ -177,7 +173,7 @@ public final class Uploads {
                 .filter(upload -> upload.sender().id().equals(sender.id()))
                 .toList();
         if (own.stream().filter(InboundUpload::isActive).count() >= Peer.MAX_SNAPSHOTS) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.SNAPSHOTS_TOO_MANY, Peer.MAX_SNAPSHOTS + " from peer " + sender.id() + " already");
         }
         List<InboundUpload> small =
@@ -185,20 +181,20 @@ public final class Uploads {
         long smallOfGroup =
                 small.stream().filter(upload -> upload.group() == offer.group()).count();
         if (smallOfGroup >= MAX_SMALL || small.size() >= MAX_SMALL_OF_GROUPS) {
-            throw new UploadRefusedException(
+            throw new SnapshotRejectedException(
                     Refusal.SNAPSHOTS_TOO_MANY,
                     (smallOfGroup >= MAX_SMALL ? MAX_SMALL : MAX_SMALL_OF_GROUPS) + " small ones from peer "
                             + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
-        folder.admit(sender.id(), folder.pathOf(sender.id(), offer));
+        directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
         LOG.info(
                 "receiving the snapshot{} of term {} and index {} from member {}",
                 LogText.ofGroup(offer.group()),
                 Long.toUnsignedString(offer.term()),
                 Long.toUnsignedString(offer.index()),
                 sender.id());
-        folder.deleteExcess(sender.id());
-        InboundUpload upload = new InboundUpload(environment, owner, folder, receiver, sender, offer);
+        directory.deleteExcess(sender.id());
+        InboundUpload upload = new InboundUpload(environment, owner, directory, this::stage, sender, offer);
         uploads.add(upload);
         return upload;
     }
@@ -213,12 +209,9 @@ public final class Uploads {
         }
     }
 
-    private void cleanUp(boolean isFirst) {
+    private void cleanUp() {
         try {
-            if (isFirst) {
-                folder.deleteTaken();
-            }
-            folder.deleteExpired(environment.scheduler().now());
+            directory.deleteExpired(environment.scheduler().now());
         } catch (IOException e) {
             LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());
         }

@@ -1,5 +1,5 @@
 /**
- * Snapshots with data: their queue and rate, and both ends of a resumable upload; docs/adr/0047. No HTTP, and no clock of its own,
+ * Snapshots with data: their queue and rate, and both ends of a resumable upload. No HTTP, and no clock of its own,
  * so the same code runs on Jetty and in the simulation.
  */
 @NullMarked

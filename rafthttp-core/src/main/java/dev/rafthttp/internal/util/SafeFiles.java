@@ -3,11 +3,16 @@ package dev.rafthttp.internal.util;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Reads files within a limit, and makes changes of directories durable. Every method blocks. */
 public final class SafeFiles {
@@ -19,6 +24,21 @@ public final class SafeFiles {
             byte[] content = in.readNBytes(maxBytes);
             return in.read() < 0 ? Optional.of(content) : Optional.empty();
         }
+    }
+
+    /** The files of a directory by name, without those that are deleted while it is read. */
+    public static SortedMap<Path, BasicFileAttributes> list(Path directory) throws IOException {
+        SortedMap<Path, BasicFileAttributes> all = new TreeMap<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+            for (Path file : files) {
+                try {
+                    all.put(file, Files.readAttributes(file, BasicFileAttributes.class));
+                } catch (NoSuchFileException deletedMeanwhile) {
+                    // No longer one of them.
+                }
+            }
+        }
+        return all;
     }
 
     /** Creates a directory and its parents, if they do not exist, so that they survive a power cut. */

@@ -5,9 +5,10 @@ import com.google.common.jimfs.Jimfs;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.SeekableByteChannel;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ final class Disk {
     private final World world;
     private final Path root;
 
-    private interface Work<T> {
+    interface Work<T> {
         T run() throws IOException;
     }
 
@@ -40,7 +41,7 @@ final class Disk {
         store = new FileSnapshotStore(root.resolve("snapshots"), world.chance(4) ? SMALL_QUOTA : Long.MAX_VALUE);
     }
 
-    private static <T> T unchecked(Work<T> work) {
+    static <T> T unchecked(Work<T> work) {
         try {
             return work.run();
         } catch (IOException e) {
@@ -72,10 +73,10 @@ final class Disk {
     }
 
     /** Opens data that takes space until it is closed. */
-    SeekableByteChannel open(ByteString data) {
+    FileChannel open(ByteString data) {
         return unchecked(() -> {
             Path file = Files.write(root.resolve("data"), data.toByteArray());
-            SeekableByteChannel channel = Files.newByteChannel(file);
+            FileChannel channel = FileChannel.open(file);
             Files.delete(file);
             return channel;
         });
@@ -84,8 +85,8 @@ final class Disk {
     /** Reads stored snapshot data, and deletes it. */
     ByteString claim(SnapshotMetadata metadata) {
         return unchecked(() -> {
-            byte[] bytes = Files.readAllBytes(store.path(metadata.getTerm(), metadata.getIndex()));
-            store.delete(metadata.getTerm(), metadata.getIndex());
+            byte[] bytes = Files.readAllBytes(store.path(new Key(0, metadata.getTerm(), metadata.getIndex())));
+            store.delete(new Key(0, metadata.getTerm(), metadata.getIndex()));
             return ByteString.copyFrom(bytes);
         });
     }

@@ -17,8 +17,8 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.StreamType;
-import java.io.InputStream;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -71,10 +71,10 @@ final class Link implements PeerListener {
                 environment, peer, owner.snapshotScheduler, new SnapshotRequests(world, network, owner, to));
     }
 
-    CompletionStage<Void> sendSnapshot(Message message, InputStream data, long size) {
+    CompletionStage<Void> sendSnapshot(Message message, SnapshotSource data) {
         offered(message);
         snapshotsUnderWay++;
-        return snapshots.send(0, message, data, size).whenComplete((done, failure) -> snapshotsUnderWay--);
+        return snapshots.send(0, message, data).whenComplete((done, failure) -> snapshotsUnderWay--);
     }
 
     /** Sends a message, or queues it for the next flush. */

@@ -16,7 +16,6 @@ import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.RaftReports;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
@@ -92,8 +91,7 @@ final class Member implements RaftCallback {
     }
 
     Uploads startUploads() {
-        Uploads started = new Uploads(
-                environment(TransportListener.NONE), disk().store, SnapshotReceiver.storing(disk().store, this));
+        Uploads started = new Uploads(environment(TransportListener.NONE), disk().store);
         started.start();
         return started;
     }

@@ -9,8 +9,8 @@ import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
-import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
+import dev.rafthttp.internal.snapshot.SourceReader;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse;
@@ -19,7 +19,6 @@ import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -158,7 +157,7 @@ final class SnapshotRequests implements SnapshotClient {
     /** Stands in for etcd's single request, whose code is in the other modules. */
     @Override
     public SnapshotTransfer post(
-            Message message, InputStream data, long size, SnapshotDelivery delivery, SnapshotScheduler pacing) {
+            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler pacing) {
         CompletableFuture<Void> outcome = new CompletableFuture<>();
         return new SnapshotTransfer() {
             @Override
@@ -171,7 +170,6 @@ final class SnapshotRequests implements SnapshotClient {
 
             @Override
             public void end(RaftTransportException cause) {
-                SnapshotSender.close(data);
                 delivery.failed(cause);
                 outcome.completeExceptionally(cause);
             }

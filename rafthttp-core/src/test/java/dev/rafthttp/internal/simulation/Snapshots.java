@@ -3,13 +3,13 @@ package dev.rafthttp.internal.simulation;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.snapshot.SeekableData;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.SnapshotSource;
 import java.nio.channels.Channels;
-import java.nio.channels.SeekableByteChannel;
+import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -111,13 +111,13 @@ final class Snapshots {
     }
 
     private void send(Link link, Content content, boolean isSeekable, boolean hasSize, Consumer<String> failed) {
-        SeekableByteChannel channel = link.owner.disk().open(content.data);
+        FileChannel channel = link.owner.disk().open(content.data);
         content.sent++;
         underWay++;
-        link.sendSnapshot(
-                        content.message,
-                        isSeekable ? new SeekableData(channel) : Channels.newInputStream(channel),
-                        hasSize ? content.data.size() : -1)
+        SnapshotSource source = isSeekable
+                ? Disk.unchecked(() -> SnapshotSource.of(channel))
+                : SnapshotSource.of(Channels.newInputStream(channel), hasSize ? content.data.size() : -1);
+        link.sendSnapshot(content.message, source)
                 .whenComplete((done, failure) -> {
                     underWay--;
                     require(!channel.isOpen(), content, "has ended, and its data is open");

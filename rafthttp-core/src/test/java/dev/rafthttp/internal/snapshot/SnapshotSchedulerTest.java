@@ -29,7 +29,7 @@ class SnapshotSchedulerTest {
     private void enqueue(SnapshotScheduler scheduler, long peer, int count) {
         for (int i = 0; i < count; i++) {
             String name = peer + "/" + i;
-            SnapshotScheduler.Ticket ticket = scheduler.new Ticket(new MemberId(peer), name, () -> started.add(name));
+            SnapshotScheduler.Ticket ticket = scheduler.new Ticket(new MemberId(peer), i, () -> started.add(name));
             tickets.put(name, ticket);
             ticket.enqueue();
         }

@@ -22,6 +22,8 @@ import dev.rafthttp.internal.snapshot.UploadRequest.Part;
 import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.spi.SnapshotSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -82,7 +84,7 @@ class SnapshotUploadTest {
 
         @Override
         public SnapshotTransfer post(
-                Message message, InputStream data, long size, SnapshotDelivery delivery, SnapshotScheduler rate) {
+                Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler rate) {
             throw new AssertionError("the peer takes uploads");
         }
     }
@@ -94,7 +96,11 @@ class SnapshotUploadTest {
     }
 
     private CompletableFuture<Void> send(long index, InputStream data, long size) {
-        return sender.send(0, UploadFixture.message(index), data, size).toCompletableFuture();
+        return send(index, SnapshotSource.of(data, size));
+    }
+
+    private CompletableFuture<Void> send(long index, SnapshotSource data) {
+        return sender.send(0, UploadFixture.message(index), data).toCompletableFuture();
     }
 
     private CompletableFuture<Void> send(long index, ByteString data) {
@@ -117,7 +123,7 @@ class SnapshotUploadTest {
 
     /** Leaves a file as an earlier try would. */
     private Path leave(long index, ByteString data) throws IOException {
-        Path file = new UploadFolder(receiver.store, SnapshotRetention.NONE, any -> false)
+        Path file = new StagingDirectory(receiver.store)
                 .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1));
         return Files.write(file, data.toByteArray());
     }
@@ -192,17 +198,17 @@ class SnapshotUploadTest {
     }
 
     @Test
-    void shouldQueueWhenTheLimitIsReachedOrTheSameSnapshotIsUnderWay() {
+    void shouldQueueWhenAnotherSnapshotOfTheGroupIsUnderWay() {
         pacing.setRate(SLOW);
         List<CompletableFuture<Void>> outcomes = Stream.of(1, 1, 2, 3)
                 .map(index -> send(index, data(index, 20 * SLOW)))
                 .toList();
 
-        receiver.pass(ofSeconds(35));
+        receiver.pass(ofSeconds(15));
         assertThat(peer.status().snapshots())
                 .extracting(SnapshotProgress::state)
-                .containsExactly(State.TRANSFERRING, State.QUEUED, State.TRANSFERRING, State.QUEUED);
-        receiver.pass(ofSeconds(50));
+                .containsExactly(State.TRANSFERRING, State.QUEUED, State.QUEUED, State.QUEUED);
+        receiver.pass(ofSeconds(70));
 
         assertThat(outcomes).allSatisfy(outcome -> assertThat(outcome).isCompleted());
     }
@@ -225,7 +231,7 @@ class SnapshotUploadTest {
         leave(1, data(2, 9 << 20));
         Path file = Files.write(receiver.store.directory().resolveSibling("data"), data.toByteArray());
 
-        CompletableFuture<Void> outcome = send(1, new SeekableData(Files.newByteChannel(file)), data.size());
+        CompletableFuture<Void> outcome = send(1, SnapshotSource.of(file));
         receiver.pass(ofSeconds(1));
 
         assertThat(outcome).isCompleted();
@@ -284,7 +290,7 @@ class SnapshotUploadTest {
         leave(3, data(1, 200));
         receiver.pass(ofSeconds(1));
         Path newer = leave(2, data(1, 200));
-        Path stored = Files.write(receiver.store.path(1, 1), new byte[QUOTA - 400]);
+        Path stored = Files.write(receiver.store.path(new Key(0, 1, 1)), new byte[QUOTA - 400]);
 
         CompletableFuture<Void> outcome = send(1, data(1, 100));
         receiver.pass(ofSeconds(1));
@@ -296,7 +302,7 @@ class SnapshotUploadTest {
     @Test
     void shouldDeleteAFileThatWasBeingHandedOverWhenItStarts() throws IOException {
         Path file = leave(1, data(1, 100));
-        Files.move(file, UploadFolder.takenPathOf(file));
+        Files.move(file, new StagingDirectory(receiver.store).newTemporary());
 
         receiver.restart();
         receiver.pass(Duration.ZERO);
@@ -306,7 +312,7 @@ class SnapshotUploadTest {
 
     @Test
     void shouldRefuseAndLeaveNothingWhenDataOfUnknownSizeExceedsTheQuota() throws IOException {
-        Path stored = Files.write(receiver.store.path(1, 1), new byte[QUOTA - 50_000]);
+        Path stored = Files.write(receiver.store.path(new Key(0, 1, 1)), new byte[QUOTA - 50_000]);
 
         CompletableFuture<Void> outcome = send(1, data(1, 100_000).newInput(), -1);
         receiver.pass(ofSeconds(1));

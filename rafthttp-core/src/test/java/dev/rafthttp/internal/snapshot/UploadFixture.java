@@ -4,6 +4,7 @@ import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.PeerFixture;
@@ -12,6 +13,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.FileSystem;
@@ -22,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The receiver of uploads from member 2, with a folder in memory. All tasks run while its virtual time passes. */
@@ -62,9 +65,23 @@ final class UploadFixture implements AutoCloseable {
     }
 
     private Uploads start() {
-        Uploads started = new Uploads(environment, store, (snapshot, data) -> {
-            received.add(ByteString.copyFrom(data.readAllBytes()));
-            return taken;
+        Uploads started = new Uploads(environment, new SnapshotReceiver() {
+            @Override
+            public Path directory() {
+                return store.directory();
+            }
+
+            @Override
+            public long freeBytes() throws IOException {
+                return store.freeBytes();
+            }
+
+            @Override
+            public CompletionStage<Void> receive(
+                    Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
+                received.add(ByteString.copyFrom(Files.readAllBytes(data)));
+                return taken;
+            }
         });
         started.start();
         return started;

@@ -7,7 +7,6 @@ import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.spi.SnapshotReceiver;
 import jakarta.servlet.http.HttpServlet;
 import java.util.Optional;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -30,28 +29,26 @@ public final class RaftServlets {
     private final MemberEndpoints responses;
     private final LogLimiter errors;
 
-    /** Makes servlets that take no snapshots with data, {@link SnapshotReceiver#NONE}. */
+    /** Makes servlets that take no snapshots with data. */
     public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
-        this(environment, registry, SnapshotReceiver.NONE, Optional.empty(), Optional.empty());
+        this(environment, registry, Optional.empty(), Optional.empty());
     }
 
     /**
      * @param environment what the peers in the registry share
      * @param registry the peers whose streams and posts are accepted
-     * @param snapshotReceiver takes snapshots with their data
-     * @param uploads started and closed by the caller; empty if snapshots are taken only as single requests
+     * @param uploads started and closed by the caller; empty if snapshots with data are rejected
      * @param tls the files by which the certificates of clients are checked; empty if there is no TLS
      */
     public RaftServlets(
             PeerEnvironment environment,
             PeerRegistry registry,
-            SnapshotReceiver snapshotReceiver,
             Optional<Uploads> uploads,
             Optional<TlsReloader> tls) {
         this.guard = new ClusterGuard(environment, registry, new ClientTrust(tls));
         this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);
-        this.snapshots = new SnapshotServlet(environment, guard, snapshotReceiver);
+        this.snapshots = new SnapshotServlet(environment, guard, uploads);
         this.uploads = new UploadServlet(environment, guard, uploads);
         this.responses = new MemberEndpoints(environment, registry);
         this.errors = new LogLimiter(environment.scheduler()::nanoTime);

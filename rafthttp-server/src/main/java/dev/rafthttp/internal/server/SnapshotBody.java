@@ -17,10 +17,7 @@ import java.util.function.LongConsumer;
 
 /**
  * The body of a {@code POST /raft/snapshot}: {@code u64 length, Message}, then the snapshot data. A user of this stream
- * reads the snapshot data.
- *
- * <p>Notes how far it was read, because a receiver may return before the end of the snapshot data. Used by one thread at a
- * time.
+ * reads the snapshot data. One thread at a time.
  */
 final class SnapshotBody extends InputStream {
     /** The first size of the array for a message. */
@@ -29,10 +26,7 @@ final class SnapshotBody extends InputStream {
     private final InputStream in;
     private final MinDataRate pace;
     private long bytes;
-    private boolean atEnd;
-    private Check lastCheck = () -> {};
     private LongConsumer progress = more -> {};
-    private volatile boolean over;
 
     SnapshotBody(InputStream in, MinDataRate pace) {
         this.in = in;
@@ -100,41 +94,10 @@ final class SnapshotBody extends InputStream {
         return new EOFException(bytes == 0 ? "EOF" : "unexpected EOF");
     }
 
-    /**
-     * Ends the reading. Later reads fail, because the container may reuse the stream below for another request.
-     *
-     * @throws IOException if the snapshot data was not read to its end
-     */
-    void finish() throws IOException {
-        boolean whole = atEnd || read() < 0;
-        over = true;
-        if (!whole) {
-            throw new IOException("the receiver did not read the snapshot data beyond byte " + bytes);
-        }
-    }
-
-    /** A check that the request may still be taken. */
-    interface Check {
-        void run() throws RefusedException;
-    }
-
-    /** Makes the read that finds the end of the data fail, unless a check passes then. */
-    void checkAtEnd(Check check) {
-        lastCheck = check;
-    }
-
     /** Tells of the bytes that have been read, and of all that follow. */
     void reportTo(LongConsumer listener) {
         progress = listener;
         listener.accept(bytes);
-    }
-
-    private void runLastCheck() throws IOException {
-        try {
-            lastCheck.run();
-        } catch (RefusedException e) {
-            throw new IOException(e.refusal().words(), e);
-        }
     }
 
     /** How many bytes of the message and the snapshot data were read. */
@@ -150,15 +113,9 @@ final class SnapshotBody extends InputStream {
 
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
-        if (over) {
-            throw new IOException("the snapshot's request is over");
-        }
         pace.waits();
         int read = in.read(target, offset, length);
-        if (read < 0) {
-            runLastCheck();
-            atEnd = true;
-        } else {
+        if (read >= 0) {
             bytes += read;
             pace.arrived(read);
             progress.accept(read);

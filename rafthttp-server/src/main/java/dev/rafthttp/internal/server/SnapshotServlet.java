@@ -12,11 +12,13 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
+import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
+import dev.rafthttp.internal.snapshot.StagedSnapshot;
+import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.spi.SnapshotReceiver;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -38,13 +40,13 @@ final class SnapshotServlet extends HttpServlet {
 
     private final transient PeerEnvironment environment;
     private final transient ClusterGuard guard;
-    private final transient SnapshotReceiver receiver;
+    private final transient Optional<Uploads> uploads;
     private final transient SnapshotSlots slots;
 
-    SnapshotServlet(PeerEnvironment environment, ClusterGuard guard, SnapshotReceiver receiver) {
+    SnapshotServlet(PeerEnvironment environment, ClusterGuard guard, Optional<Uploads> uploads) {
         this.environment = environment;
         this.guard = guard;
-        this.receiver = receiver;
+        this.uploads = uploads;
         this.slots = new SnapshotSlots(environment.scheduler()::nanoTime);
     }
 
@@ -113,19 +115,25 @@ final class SnapshotServlet extends HttpServlet {
             SnapshotBody body, MemoryBudget.Charge charge, Optional<Peer> sender, HttpServletRequest request)
             throws RefusedException {
         Message message = body.readMessage(environment.config().maxPostBytes(), charge);
-        SnapshotReceipt receipt = begin(message, guard.checkSnapshot(message, sender, request));
-        receipt.meter().setTotal(request.getContentLengthLong());
-        body.reportTo(receipt.meter()::add);
-        // The sender may be removed or move while its data arrives.
-        body.checkAtEnd(() -> guard.checkSnapshot(message, sender, request));
+        Peer peer = guard.checkSnapshot(message, sender, request);
+        Uploads receiving = uploads.orElseThrow(() -> notSaved(new IOException("snapshots are not stored here")));
+        SnapshotReceipt receipt = begin(message, peer);
+        StagedSnapshot staged = receiving.stage();
         CompletionStage<Void> taken;
         try {
-            taken = take(message, body);
-        } catch (RefusedException e) {
+            receipt.meter().setTotal(request.getContentLengthLong());
+            body.reportTo(receipt.meter()::add);
+            write(body, peer, staged);
+            // The sender may have been removed, or have moved, while its data arrived.
+            guard.checkSnapshot(message, sender, request);
+            taken = staged.deliver(new Envelope(peer.id(), Envelope.NO_GROUP, message));
+        } catch (RefusedException | RuntimeException | Error e) {
+            staged.discard();
             receipt.failed(body.bytes());
             throw e;
         }
         return taken.whenComplete((done, failure) -> {
+            staged.discard();
             if (failure == null) {
                 receipt.taken(body.bytes());
             } else {
@@ -150,29 +158,29 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private CompletionStage<Void> take(Message message, SnapshotBody body) throws RefusedException {
+    private static void write(SnapshotBody body, Peer sender, StagedSnapshot staged) throws RefusedException {
         try {
-            CompletionStage<Void> taken = receiver.receive(message, body);
-            body.finish();
-            return taken;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw notProcessed(e);
-        } catch (Exception e) {
-            // In a relay the cause is the outcome at the other end.
-            throw refusalFor(Failures.cause(e));
-        } catch (Error e) {
-            FatalErrors.report(e);
-            throw notProcessed(e);
+            staged.write(sender.id(), body);
+        } catch (IOException e) {
+            throw notSaved(e);
         }
     }
 
+    private static RefusedException notSaved(Throwable cause) {
+        return new RefusedException(
+                Refusal.SNAPSHOT_NOT_SAVED,
+                "its data was not stored: " + cause,
+                String.valueOf(cause.getMessage()),
+                cause);
+    }
+
     private static RefusedException refusalFor(Throwable cause) {
+        if (cause instanceof SnapshotRejectedException) {
+            return notSaved(cause);
+        }
         String words = String.valueOf(cause.getMessage());
         Refusal refusal = Refusal.ofSnapshot(cause);
         return switch (refusal) {
-            case SNAPSHOT_NOT_SAVED ->
-                new RefusedException(refusal, "its data was not stored: " + cause.getCause(), words, cause);
             case SNAPSHOT_NOT_PROCESSED -> notProcessed(cause);
             case SNAPSHOT_CLOSING -> new RefusedException(refusal, "Raft is closing: " + words, cause);
             default -> new RefusedException(refusal, words, cause);

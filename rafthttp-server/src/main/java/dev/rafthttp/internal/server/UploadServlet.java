@@ -66,7 +66,7 @@ final class UploadServlet extends HttpServlet {
         response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
         try {
             Uploads uploads = configured.orElseThrow(() -> new RefusedException(
-                    Refusal.NOT_FOUND, "this member has no directory for uploads, so snapshots cannot be resumed"));
+                    Refusal.NOT_FOUND, "this member has no snapshot receiver"));
             String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
             checkMethod(request.getMethod(), id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"), response);
             guard.checkCluster(request);

@@ -12,7 +12,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayOutputStream;
@@ -139,7 +139,7 @@ class ClosingTest {
         URI url = transport.urls().get(0);
         try (Socket post = new Socket(url.getHost(), url.getPort())) {
             post.getOutputStream().write(post(message(MessageType.MsgHeartbeat).build()));
-            transport.sendSnapshot(snapshot(), new StubbornSnapshotData(), -1);
+            transport.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new StubbornSnapshotData(), -1));
             // More than there are threads, so that some wait for one.
             int snapshots = 250;
             for (int i = 0; i < snapshots; i++) {
@@ -265,9 +265,7 @@ class ClosingTest {
     /** In a server of the user's, which outlives the transport. */
     @Test
     void shouldRespondWith503ToStreamsPostsAndSnapshotsWhileItClosesAndAfter() throws Exception {
-        JettyRaftTransport transport = builder(Duration.ofSeconds(1))
-                .snapshotReceiver(SnapshotReceiver.NONE)
-                .build(new StubbornRaft());
+        JettyRaftTransport transport = builder(Duration.ofSeconds(1)).build(new StubbornRaft());
         Server server = new Server();
         ServerConnector connector = new ServerConnector(server);
         connector.setHost(InetAddress.getLoopbackAddress().getHostAddress());

@@ -3,16 +3,19 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -91,10 +94,11 @@ class ErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldRespondToASnapshotWhenItsReceiverThrowsAnError(Failure failure) throws Exception {
-        member.snapshots = (message, snapshotData) -> {
+    void shouldRespondToASnapshotWhenItsReceiverThrowsAnError(Failure failure, @TempDir Path directory)
+            throws Exception {
+        member.snapshots = new TestReceiver(directory, (snapshot, data) -> {
             throw failure.get();
-        };
+        });
 
         assertThat(ScriptedPeer.exchange(member, SnapshotPosts.withLength(SNAPSHOT.length), SNAPSHOT)
                         .status())

@@ -17,6 +17,7 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -25,9 +26,11 @@ import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -35,6 +38,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
@@ -68,7 +72,9 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     volatile @Nullable Supplier<Error> failure;
 
     volatile Raft raft = message -> {};
-    volatile SnapshotReceiver snapshots = SnapshotReceiver.NONE;
+
+    /** To be set before a snapshot is posted. */
+    volatile @Nullable SnapshotReceiver snapshots;
 
     private final TransportRuntime runtime;
     private final UUID instance = UUID.randomUUID();
@@ -139,12 +145,24 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     RaftServlets servlets() {
-        return new RaftServlets(
-                environment,
-                this,
-                (snapshot, snapshotData) -> snapshots.receive(snapshot, snapshotData),
-                Optional.empty(),
-                Optional.empty());
+        SnapshotReceiver current = new SnapshotReceiver() {
+            @Override
+            public Path directory() {
+                return Objects.requireNonNull(snapshots).directory();
+            }
+
+            @Override
+            public long freeBytes() throws IOException {
+                return Objects.requireNonNull(snapshots).freeBytes();
+            }
+
+            @Override
+            public CompletionStage<Void> receive(
+                    Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> next) throws IOException {
+                return Objects.requireNonNull(snapshots).receive(snapshot, data, next);
+            }
+        };
+        return new RaftServlets(environment, this, Optional.of(new Uploads(environment, current)), Optional.empty());
     }
 
     URI url() {

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.SnapshotReceiver;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -58,12 +58,12 @@ class SnapshotIdleTest {
 
     @Test
     void shouldRespondWhenStoringTakesLongerThanAConnectionMayBeIdle() throws Exception {
-        CountDownLatch never = new CountDownLatch(1);
-        member.snapshots = (snapshot, snapshotData) -> {
-            snapshotData.readAllBytes();
-            assertThat(never.await(2 * IDLE_MILLIS, TimeUnit.MILLISECONDS)).isFalse();
+        member.snapshots = new TestReceiver(folder, (snapshot, data) -> {
+            new CompletableFuture<Void>()
+                    .completeOnTimeout(null, 2 * IDLE_MILLIS, TimeUnit.MILLISECONDS)
+                    .join();
             return RaftCallback.TAKEN;
-        };
+        });
         try (ScriptedPeer peer = new ScriptedPeer(url)) {
             peer.send(withLength(BODY.length).bytes());
             peer.send(BODY);
@@ -74,7 +74,7 @@ class SnapshotIdleTest {
 
     @Test
     void shouldStoreNothingWhenTheSenderFallsSilent() throws Exception {
-        member.snapshots = SnapshotReceiver.storing(new FileSnapshotStore(folder), member);
+        member.snapshots = new FileSnapshotStore(folder);
         try (ScriptedPeer peer = new ScriptedPeer(url)) {
             peer.send(withLength(BODY.length).bytes());
             peer.send(Arrays.copyOf(BODY, BODY.length - 1));

@@ -15,8 +15,8 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
@@ -24,21 +24,20 @@ import dev.rafthttp.internal.server.connector.SnapshotSlots;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.spi.SnapshotStoreException;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -79,7 +78,7 @@ class SnapshotServletTest {
     void start() {
         member = new ReceivingMember(builder -> builder.maxPostBytes(LIMIT));
         store = new FileSnapshotStore(folder);
-        member.snapshots = SnapshotReceiver.storing(store, member);
+        member.snapshots = store;
     }
 
     @AfterEach
@@ -116,7 +115,7 @@ class SnapshotServletTest {
                 StreamCoupler.NONE,
                 builder -> builder.maxPostBytes(LIMIT));
         member.joining = true;
-        member.snapshots = SnapshotReceiver.storing(store, member);
+        member.snapshots = store;
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(chunked().with(Protocol.SERVER_FROM, "8e9e05c52164694d").bytes());
             for (int from = 0; from < golden.length; from += 32 << 10) {
@@ -129,10 +128,10 @@ class SnapshotServletTest {
         Message message = member.processed.element();
         assertThat(message.toByteArray()).isEqualTo(Arrays.copyOfRange(golden, Long.BYTES, Long.BYTES + length));
         assertThat(message.getSnapshot().getMetadata().getIndex()).isEqualTo(100_001);
-        assertThat(store.path(6, 100_001)).hasSize(307_205);
+        assertThat(store.path(new Key(0, 6, 100_001))).hasSize(307_205);
         assertThat(HexFormat.of()
                         .formatHex(MessageDigest.getInstance("SHA-256")
-                                .digest(Files.readAllBytes(store.path(6, 100_001)))))
+                                .digest(Files.readAllBytes(store.path(new Key(0, 6, 100_001))))))
                 .isEqualTo("fb6687f93e5ad51582ce84214f85d3af575fb9a1ddf5d85bd27ce9f1a51fe8c5");
         assertThat(member.introduced).containsKey(MemberId.parse("8e9e05c52164694d"));
     }
@@ -143,7 +142,7 @@ class SnapshotServletTest {
 
         assertThat(response.status()).isEqualTo(204);
         assertThat(response.header(Protocol.CLUSTER_ID)).isEqualTo("cafe");
-        assertThat(store.path(6, 42)).hasBinaryContent(SNAPSHOT_DATA);
+        assertThat(store.path(new Key(0, 6, 42))).hasBinaryContent(SNAPSHOT_DATA);
         assertThat(member.processed).containsExactly(MESSAGE);
         assertThat(member.snapshotOutcomes).containsExactly("received " + BODY.length);
         assertThat(member.peers.get(ReceivingMember.PEER).status().received()).isEqualTo(1);
@@ -154,7 +153,7 @@ class SnapshotServletTest {
         Response response = ScriptedPeer.exchange(member, withLength(HEADER_BYTES), Arrays.copyOf(BODY, HEADER_BYTES));
 
         assertThat(response.status()).isEqualTo(204);
-        assertThat(store.path(6, 42)).isEmptyFile();
+        assertThat(store.path(new Key(0, 6, 42))).isEmptyFile();
     }
 
     @Test
@@ -186,7 +185,7 @@ class SnapshotServletTest {
             peer.send(post().bytes());
             peer.send(BODY);
             await().until(() -> member.backpressure.held() == 1);
-            assertThat(store.path(6, 42)).hasBinaryContent(SNAPSHOT_DATA);
+            assertThat(store.path(new Key(0, 6, 42))).hasBinaryContent(SNAPSHOT_DATA);
             assertThat(peer.hasResponse()).isFalse();
 
             member.backpressure.release();
@@ -285,54 +284,42 @@ class SnapshotServletTest {
                         500,
                         "failed to process raft message (no leader)"),
                 refusal(
-                        "no store",
-                        post(),
-                        m -> m.snapshots = SnapshotReceiver.NONE,
-                        500,
-                        "failed to save KV snapshot (snapshots are not stored here)"),
-                refusal(
                         "disk full",
                         post(),
-                        m -> m.snapshots = (message, snapshotData) -> {
-                            snapshotData.readNBytes(1000);
-                            throw new SnapshotStoreException(new IOException("disk full"));
-                        },
+                        receiving((message, snapshotData) -> {
+                            throw new IOException("disk full");
+                        }),
                         500,
                         "failed to save KV snapshot (disk full)"),
                 refusal(
-                        "left unread",
-                        post(),
-                        m -> m.snapshots = (message, snapshotData) -> {
-                            snapshotData.readNBytes(1000);
-                            return RaftCallback.TAKEN;
-                        },
-                        500,
-                        "failed to process raft message (the receiver did not read the snapshot data beyond byte "
-                                + (HEADER_BYTES + 1001) + ")"),
-                refusal(
                         "removed, says the member behind a relay",
                         post(),
-                        m -> m.snapshots = (message, snapshotData) -> {
+                        receiving((message, snapshotData) -> {
                             throw new RemovedMemberException(ReceivingMember.PEER, "removed");
-                        },
+                        }),
                         403,
                         "cannot process message from removed member"),
                 refusal(
                         "another cluster, says the member behind a relay",
                         post(),
-                        m -> m.snapshots = (message, snapshotData) -> {
+                        receiving((message, snapshotData) -> {
                             throw new ClusterMismatchException("another");
-                        },
+                        }),
                         412,
                         "cluster ID mismatch"),
                 refusal(
                         "another version, says the member behind a relay",
                         post(),
-                        m -> m.snapshots = (message, snapshotData) -> {
+                        receiving((message, snapshotData) -> {
                             throw new IncompatibleVersionException("old");
-                        },
+                        }),
                         412,
                         "incompatible version"));
+    }
+
+    private static Consumer<ReceivingMember> receiving(TestReceiver.Action action) {
+        return member -> member.snapshots =
+                new TestReceiver(Objects.requireNonNull(member.snapshots).directory(), action);
     }
 
     private static Arguments refusal(String what, Request request, int status, String words) {
@@ -465,25 +452,30 @@ class SnapshotServletTest {
         expectNothingTaken();
     }
 
-    /** As a relay's may, whose other end says more. */
     @Test
-    void shouldNotBelieveAReceiverThatMakesNothingOfTruncatedSnapshotData() throws Exception {
-        member.snapshots = (message, snapshotData) -> {
-            try (InputStream in = snapshotData) {
-                in.transferTo(OutputStream.nullOutputStream());
-            } catch (IOException swallowed) {
-                member.processed.add(message);
-            }
-            return RaftCallback.TAKEN;
-        };
-        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
-            peer.send(chunked().bytes());
-            peer.sendChunk(BODY);
-            peer.send("no chunk\r\n");
+    void shouldRefuseAndLeaveNothingWhenTheDataExceedsTheQuota() throws Exception {
+        member.snapshots = new FileSnapshotStore(folder, SNAPSHOT_DATA.length - 1);
 
-            assertThat(peer.readResponse().status()).isEqualTo(500);
+        Response response = ScriptedPeer.exchange(member, post(), BODY);
+
+        assertThat(response.status()).isEqualTo(500);
+        assertThat(response.body()).startsWith("failed to save KV snapshot (").contains("the disk and the quota allow");
+        expectNothingTaken();
+    }
+
+    @Test
+    void shouldKeepTheEarlierDataWhenALaterOfTheSameIndexBreaksOff() throws Exception {
+        ScriptedPeer.exchange(member, post(), BODY);
+        try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
+            peer.send(post().bytes());
+            peer.send(Arrays.copyOf(BODY, HEADER_BYTES + 5));
         }
-        assertThat(member.snapshotOutcomes).containsExactly("failed " + BODY.length);
+
+        await().until(() -> member.snapshotOutcomes.size() == 2);
+        assertThat(stored()).hasSize(1);
+        assertThat(store.path(new Key(0, 6, 42))).hasBinaryContent(SNAPSHOT_DATA);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(store.path(new Key(0, 6, 42)))))
+                .isEqualTo("rw-------");
     }
 
     @Test
@@ -536,7 +528,7 @@ class SnapshotServletTest {
                 peer.send(chunked().bytes());
                 peer.sendChunk(HexFormat.of().parseHex("0000000040000000" + "1007"));
             }
-            member.snapshots = SnapshotReceiver.storing(store, member);
+            member.snapshots = store;
             assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
         } finally {
             for (ScriptedPeer peer : slow) {
@@ -556,6 +548,6 @@ class SnapshotServletTest {
                 .isEqualTo(204);
 
         assertThat(member.processed).containsExactly(large);
-        assertThat(store.path(6, 43)).hasBinaryContent(SNAPSHOT_DATA);
+        assertThat(store.path(new Key(0, 6, 43))).hasBinaryContent(SNAPSHOT_DATA);
     }
 }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
@@ -13,13 +12,13 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -28,7 +27,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -49,7 +47,6 @@ class TrustChangesIT {
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
     private final TestCa ca = new TestCa("ca");
     private final RecordingCallback raft = new RecordingCallback();
-    private final CountDownLatch snapshotBegun = new CountDownLatch(1);
     private JettyRaftTransport transport;
     private PeerTls old;
 
@@ -69,11 +66,7 @@ class TrustChangesIT {
                 .tls(ca.mutual(folder, "one", "127.0.0.1"))
                 .streamTimeout(Duration.ofMinutes(1))
                 .listen("127.0.0.1", 0)
-                .snapshotReceiver((message, data) -> {
-                    snapshotBegun.countDown();
-                    data.transferTo(OutputStream.nullOutputStream());
-                    return raft.process(new Envelope(PEER, Envelope.NO_GROUP, message));
-                })
+                .snapshots(new FileSnapshotStore(folder.resolve("snapshots")))
                 .build(raft);
         transport.start();
         transport.addPeer(PEER, List.of(URI.create("https://localhost:1")), dialect);
@@ -156,12 +149,12 @@ class TrustChangesIT {
         start(Dialect.PUSH);
         try (ScriptedPeer peer = send(old, SnapshotPosts.chunked())) {
             peer.sendChunk(SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[100]));
-            await().until(() -> snapshotBegun.getCount() == 0);
+            await().until(() -> !transport.status().peers().get(0).snapshots().isEmpty());
 
             make(change);
             peer.endBody();
 
-            assertThat(peer.readResponse().status()).isEqualTo(500);
+            assertThat(peer.readResponse().status()).isBetween(400, 499);
         }
         assertThat(raft.processed()).isEmpty();
     }

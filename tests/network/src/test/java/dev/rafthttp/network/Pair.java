@@ -19,8 +19,10 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.Reopening;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.ByteArrayInputStream;
@@ -247,18 +249,18 @@ final class Pair implements AutoCloseable {
     }
 
     CompletionStage<Void> sendSnapshot(int bytes) {
-        return leader.sendSnapshot(snapshot(), new ByteArrayInputStream(new byte[bytes]), bytes);
+        return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new ByteArrayInputStream(new byte[bytes]), bytes));
     }
 
     /** @param bytesPerSecond 0 for no limit */
     CompletionStage<Void> sendSnapshot(Path data, long bytesPerSecond) {
         leader.setSnapshotRate(bytesPerSecond);
-        return leader.sendSnapshot(snapshot(), data);
+        return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(data));
     }
 
     /** Where the follower keeps the snapshot data. */
     Path storedSnapshot() {
-        return followerStore.path(1, 1);
+        return followerStore.path(new Key(0, 1, 1));
     }
 
     private Message snapshot() {

@@ -18,7 +18,7 @@ import dev.rafthttp.internal.util.PeerUrls;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.sidecar.snapshots.SourceFolder;
+import dev.rafthttp.sidecar.snapshots.SourceDirectory;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import dev.rafthttp.tls.PeerTls;
@@ -83,7 +83,7 @@ public final class SidecarChecks {
         Optional<Path> snapshots = Values.path(Folders.SNAPSHOT_DIR, flags.state.snapshotDir, "a directory", errors);
         Duration snapshotMaxAge = Durations.readAge(SidecarFlags.SNAPSHOT_MAX_AGE, flags.state.snapshotMaxAge, errors)
                 .orElse(Duration.ofDays(1));
-        Optional<Path> sources = Values.path(SourceFolder.OPTION, flags.state.snapshotSourceDir, "a directory", errors);
+        Optional<Path> sources = Values.path(SourceDirectory.OPTION, flags.state.snapshotSourceDir, "a directory", errors);
         Optional<Path> state = flags.state.check(errors);
         Duration grace = flags.shutdown.check(errors);
         Limits limits = flags.limits

@@ -9,7 +9,7 @@ import dev.rafthttp.cli.options.NetworkOptions;
 import dev.rafthttp.cli.options.PeerTlsOptions;
 import dev.rafthttp.cli.options.ShutdownOptions;
 import dev.rafthttp.cli.options.StateOptions;
-import dev.rafthttp.sidecar.snapshots.SourceFolder;
+import dev.rafthttp.sidecar.snapshots.SourceDirectory;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -143,7 +143,7 @@ public final class SidecarFlags {
         @Nullable String snapshotMaxAge;
 
         @Option(
-                names = SourceFolder.OPTION,
+                names = SourceDirectory.OPTION,
                 paramLabel = "DIR",
                 description =
                         "the directory whose files the node may name as snapshot data, instead of posting it (default: none)")

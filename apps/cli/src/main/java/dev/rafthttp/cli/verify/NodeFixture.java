@@ -40,7 +40,7 @@ final class NodeFixture implements AutoCloseable {
         } catch (IOException e) {
             throw new CannotRunException("there is no directory for the sidecar: " + e, e);
         }
-        cluster = new SimulatedCluster(options);
+        cluster = new SimulatedCluster(options.in(folder.resolve("peers"), GRACE));
         sidecar = next();
     }
 

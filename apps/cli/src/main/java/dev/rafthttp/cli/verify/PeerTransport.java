@@ -11,10 +11,8 @@ import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
@@ -46,7 +44,8 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
                 .peerUrls(peer.urls())
                 .peerDialect(options.dialect())
                 .serverVersion(options.version())
-                .closeTimeout(AFTER_REFUSAL).snapshotReceiver(this::receive);
+                .closeTimeout(AFTER_REFUSAL)
+                .snapshots(new FileSnapshotStore(options.snapshotDir().resolveSibling("snapshots-of-" + id)));
         for (URI url : peer.urls()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
@@ -97,11 +96,6 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         return script.take(this, envelope.message());
-    }
-
-    private CompletionStage<Void> receive(Message snapshot, InputStream snapshotData) throws IOException {
-        snapshotData.transferTo(OutputStream.nullOutputStream());
-        return process(new Envelope(new MemberId(snapshot.getFrom()), Envelope.NO_GROUP, snapshot));
     }
 
     @Override

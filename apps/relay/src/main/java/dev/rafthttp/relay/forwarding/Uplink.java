@@ -2,7 +2,7 @@ package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
-import java.io.InputStream;
+import dev.rafthttp.spi.SnapshotSource;
 import java.util.concurrent.CompletionStage;
 
 /** The way on which the snapshots of the member beside the relay reach another relay as resumable uploads. Any thread. */
@@ -13,6 +13,6 @@ public interface Uplink {
     /** Whether single posts on this way get a checksum. */
     boolean hasChecksums();
 
-    /** As {@code RaftTransport.sendSnapshot}, for data of unknown size. */
-    CompletionStage<Void> send(Message message, InputStream data);
+    /** As {@code RaftTransport.sendSnapshot}. */
+    CompletionStage<Void> send(Message message, SnapshotSource data);
 }

@@ -2,8 +2,10 @@ package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.admin.http.BodySource;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.relay.RefusalResponse;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpStatus;
@@ -63,7 +65,7 @@ final class UploadedPost {
             CountedMessage checked = CountedMessage.take(request);
             if (checked != null) {
                 chunk.skip(body.dataOffset() - offset);
-                uplink.send(checked.message(), new ArrivingData(chunk, body))
+                uplink.send(checked.message(), new BodySource(chunk, body, SnapshotSource.UNKNOWN_SIZE))
                         .whenComplete((done, failure) -> ended(failure == null ? null : Failures.cause(failure)));
                 return;
             }

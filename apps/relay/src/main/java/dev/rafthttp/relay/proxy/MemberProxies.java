@@ -15,8 +15,8 @@ import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
-import dev.rafthttp.internal.snapshot.UploadRefusedException;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.raftpb.Message;
@@ -29,14 +29,13 @@ import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.transport.ReceiveBudget;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +54,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -182,8 +182,8 @@ public final class MemberProxies implements AutoCloseable {
                         topology.local()
                                 .filter(local -> !local.equals(member.id()))
                                 .map(LocalUplink::new),
-                        uploads.filter(folder -> topology.isLocal(member.id())),
-                        crossing,
+                        uploads.filter(store -> topology.isLocal(member.id()))
+                                .map(store -> new UploadReceiver(store, crossing)),
                         instance ->
                                 all().stream().anyMatch(each -> each.instance().equals(instance))),
                 couplings,
@@ -302,10 +302,10 @@ public final class MemberProxies implements AutoCloseable {
         proxies.clear();
     }
 
-    private CompletionStage<Void> sendSnapshot(Message message, MemberId sender, InputStream data, long size) {
+    private CompletionStage<Void> sendSnapshot(Message message, MemberId sender, SnapshotSource data) {
         MemberProxy proxy = proxies.get(sender);
         if (proxy != null) {
-            return proxy.transport().sendSnapshot(message, data, size);
+            return proxy.transport().sendSnapshot(Envelope.of(message), data);
         }
         traffic.of(sender, new MemberId(message.getTo())).dropped(message.getType(), "no_proxy");
         return SnapshotSender.unsent(
@@ -330,13 +330,32 @@ public final class MemberProxies implements AutoCloseable {
         }
 
         @Override
-        public CompletionStage<Void> send(Message message, InputStream data) {
-            return sendSnapshot(message, local, data, -1);
+        public CompletionStage<Void> send(Message message, SnapshotSource data) {
+            return sendSnapshot(message, local, data);
+        }
+    }
+
+    /** Takes the uploads of other relays, in the directory and within the quota of a store. */
+    private record UploadReceiver(FileSnapshotStore store, Crossing crossing) implements SnapshotReceiver {
+        @Override
+        public Path directory() {
+            return store.directory();
+        }
+
+        @Override
+        public long freeBytes() throws IOException {
+            return store.freeBytes();
+        }
+
+        @Override
+        public CompletionStage<Void> receive(
+                Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
+            return crossing.forward(snapshot.message(), snapshot.peer(), data);
         }
     }
 
     /** Passes what the streams and uploads of one member proxy bring to the transport of another. */
-    private final class Crossing implements RaftCallback, SnapshotReceiver {
+    private final class Crossing implements RaftCallback {
         private final MemberId proxied;
         private final LogLimiter malformed = new LogLimiter(System::nanoTime);
         private final LogLimiter snapshots = new LogLimiter(System::nanoTime);
@@ -376,25 +395,16 @@ public final class MemberProxies implements AutoCloseable {
          * Posts a verified upload to the local member. WIRE: etcd ends a body that pauses for 5 s, so nothing is posted while the
          * uplink still has to bring a part of it.
          */
-        @Override
-        public CompletionStage<Void> receive(Message snapshot, Path data) throws IOException {
-            // The transport has checked that only a member itself uploads its snapshots.
-            MemberId sender = new MemberId(snapshot.getFrom());
+        CompletionStage<Void> forward(Message snapshot, MemberId sender, Path data) throws IOException {
             if (WireTypes.areWrong(snapshot)) {
                 dropMalformed(snapshot.getType(), sender);
-                throw new UploadRefusedException(Refusal.SNAPSHOT_NO_MESSAGE, "a field has the wrong wire type");
+                throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, "a field has the wrong wire type");
             }
             traffic.tap().saw(snapshot);
             if (postFaults.loses(snapshot, sender)) {
                 throw new IOException("lost on purpose, by " + FaultsApi.PATH);
             }
-            long size = Files.size(data);
-            return sendSnapshot(snapshot, sender, Files.newInputStream(data), size);
-        }
-
-        @Override
-        public CompletionStage<Void> receive(Message snapshot, InputStream data) {
-            throw new UnsupportedOperationException("a snapshot in one request is forwarded, and not received");
+            return sendSnapshot(snapshot, sender, SnapshotSource.of(data));
         }
 
         private void dropMalformed(MessageType type, MemberId sender) {

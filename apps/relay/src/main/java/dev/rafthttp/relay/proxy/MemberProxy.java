@@ -20,7 +20,6 @@ import dev.rafthttp.relay.forwarding.PostInspector;
 import dev.rafthttp.relay.forwarding.Uplink;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.tls.PeerTls;
@@ -63,15 +62,10 @@ public final class MemberProxy implements AutoCloseable {
      * How snapshots cross uplinks.
      *
      * @param uplink takes the local member's snapshots; empty unless the member is behind an uplink
-     * @param folder for the uploads of other relays; empty unless the member is the local one
-     * @param receiver takes those when they are complete
+     * @param receiver takes the uploads of other relays; empty unless the member is the local one
      * @param isOwnInstance whether an ID is that of one of this relay's transports
      */
-    record Snapshots(
-            Optional<Uplink> uplink,
-            Optional<FileSnapshotStore> folder,
-            SnapshotReceiver receiver,
-            Predicate<String> isOwnInstance) {}
+    record Snapshots(Optional<Uplink> uplink, Optional<SnapshotReceiver> receiver, Predicate<String> isOwnInstance) {}
 
     /**
      * @param member the member that it proxies
@@ -100,14 +94,13 @@ public final class MemberProxy implements AutoCloseable {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
-        this.paths = snapshots.folder().isPresent() ? topology.paths().withUploads() : topology.paths();
+        this.paths = snapshots.receiver().isPresent() ? topology.paths().withUploads() : topology.paths();
         JettyRaftTransport.Builder builder = builder(member, topology, grace, limits)
                 .executor(threads.pool())
                 .scheduler(threads.timer())
                 .coupler(couplings.of(member.id()))
-                .receiveBudget(received)
-                .snapshotReceiver(snapshots.receiver());
-        snapshots.folder().ifPresent(builder::snapshotUploads);
+                .receiveBudget(received);
+        snapshots.receiver().ifPresent(builder::snapshots);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(callback);
         this.internals = TransportInternals.of(transport);

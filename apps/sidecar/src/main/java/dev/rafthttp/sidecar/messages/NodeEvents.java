@@ -29,7 +29,7 @@ public final class NodeEvents {
     private static final String SNAPSHOT_PROGRESS = "snapshot-progress";
     private static final String MESSAGE_DROPPED = "message-dropped";
 
-    /** An end is two events, and all snapshots of groups may fail at once: with the default options, 1,536. */
+    /** An end is two events, and all pending snapshots may fail at once: with the default options, 512. */
     private static final int SNAPSHOT_END_EVENTS = 4096;
 
     private final MemberId member;

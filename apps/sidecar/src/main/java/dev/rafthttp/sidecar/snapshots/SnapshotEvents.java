@@ -10,6 +10,7 @@ import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Collection;
@@ -69,12 +70,12 @@ public final class SnapshotEvents implements TransportListener {
     }
 
     private static String id(MemberId peer, SnapshotProgress progress) {
-        return peer + "-" + new SnapshotKey(progress.group(), progress.term(), progress.index());
+        return SnapshotIds.of(peer, new FileSnapshotStore.Key(progress.group(), progress.term(), progress.index()));
     }
 
     /** The fields that all these events have. */
     private static JsonObject counts(String id, MemberId peer, SnapshotProgress progress, OptionalLong total) {
-        JsonObject data = SnapshotsApi.id(id);
+        JsonObject data = SnapshotIds.json(id);
         data.addProperty("peer", peer.toString());
         Documents.group(progress.group()).ifPresent(group -> data.addProperty("group", group));
         data.addProperty("bytes", Math.min(progress.bytes(), total.orElse(Long.MAX_VALUE)));

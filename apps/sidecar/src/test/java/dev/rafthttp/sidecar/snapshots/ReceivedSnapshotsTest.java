@@ -3,17 +3,16 @@ package dev.rafthttp.sidecar.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.SnapshotStoreException;
-import java.io.ByteArrayInputStream;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -30,6 +29,7 @@ class ReceivedSnapshotsTest {
     private static final long INDEX = 1_200;
     private static final Message SNAPSHOT = Message.newBuilder()
             .setType(MessageType.MsgSnap)
+            .setFrom(0xa)
             .setSnapshot(Snapshot.newBuilder()
                     .setMetadata(SnapshotMetadata.newBuilder().setTerm(TERM).setIndex(INDEX)))
             .build();
@@ -37,12 +37,18 @@ class ReceivedSnapshotsTest {
     @TempDir
     private Path folder;
 
-    private ReceivedSnapshots snapshotStore(RaftCallback raft) throws IOException {
-        return new ReceivedSnapshots(new FileSnapshotStore(folder), raft);
+    private final Backpressure raft = new Backpressure(message -> {});
+
+    private ReceivedSnapshots snapshotStore() {
+        return new ReceivedSnapshots(new FileSnapshotStore(folder));
     }
 
-    private static InputStream snapshotData() {
-        return new ByteArrayInputStream(new byte[100]);
+    /** As the transport does. */
+    private void receive(ReceivedSnapshots snapshotStore, Message snapshot, int bytes) throws IOException {
+        MemberId sender = new MemberId(snapshot.getFrom());
+        snapshotStore.admit(sender, 0);
+        Path staged = Files.write(folder.resolve("upload-1.tmp"), new byte[bytes]);
+        snapshotStore.receive(new Envelope(sender, 0, snapshot), staged, each -> raft.take(each.message()));
     }
 
     private static void assertGoneWithOneDelete(ReceivedSnapshots snapshotStore) throws IOException {
@@ -54,9 +60,9 @@ class ReceivedSnapshotsTest {
 
     @Test
     void shouldKeepTheFileUntilBothHaveDeletedItWhenTwoOfOneNameCame() throws Exception {
-        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
-        snapshotStore.receive(SNAPSHOT, snapshotData());
-        snapshotStore.receive(SNAPSHOT, snapshotData());
+        ReceivedSnapshots snapshotStore = snapshotStore();
+        receive(snapshotStore, SNAPSHOT, 100);
+        receive(snapshotStore, SNAPSHOT, 100);
 
         assertThat(snapshotStore.delete(key(INDEX))).isTrue();
 
@@ -65,27 +71,26 @@ class ReceivedSnapshotsTest {
 
     @Test
     void shouldKeepTheSnapshotDataOfOneMemberWhenAnotherSendsOneOfTheSameName() throws Exception {
-        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
-        snapshotStore.receive(SNAPSHOT.toBuilder().setFrom(0xa).build(), snapshotData());
+        ReceivedSnapshots snapshotStore = snapshotStore();
+        receive(snapshotStore, SNAPSHOT.toBuilder().setFrom(0xa).build(), 100);
         Message other = SNAPSHOT.toBuilder().setFrom(0xb).build();
 
-        assertThatThrownBy(() -> snapshotStore.receive(other, new ByteArrayInputStream(new byte[7])))
-                .isInstanceOf(SnapshotStoreException.class)
+        assertThatThrownBy(() -> receive(snapshotStore, other, 7))
+                .isInstanceOf(IOException.class)
                 .hasMessage("member a has sent the snapshot of term 7 and index 1200 already");
 
         assertThat(snapshotStore.path(key(INDEX))).hasSize(100);
         assertGoneWithOneDelete(snapshotStore);
-        snapshotStore.receive(other, new ByteArrayInputStream(new byte[7]));
+        receive(snapshotStore, other, 7);
         assertThat(snapshotStore.path(key(INDEX))).hasSize(7);
     }
 
     @Test
     void shouldReplaceTheDataWhenTheLeaderOfALaterTermSendsTheSameSnapshot() throws Exception {
-        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
-        snapshotStore.receive(SNAPSHOT.toBuilder().setFrom(0xa).setTerm(7).build(), snapshotData());
+        ReceivedSnapshots snapshotStore = snapshotStore();
+        receive(snapshotStore, SNAPSHOT.toBuilder().setFrom(0xa).setTerm(7).build(), 100);
 
-        snapshotStore.receive(
-                SNAPSHOT.toBuilder().setFrom(0xc).setTerm(8).build(), new ByteArrayInputStream(new byte[7]));
+        receive(snapshotStore, SNAPSHOT.toBuilder().setFrom(0xc).setTerm(8).build(), 7);
 
         assertThat(snapshotStore.path(key(INDEX))).hasSize(7);
         assertThat(snapshotStore.delete(key(INDEX))).isTrue();
@@ -93,72 +98,29 @@ class ReceivedSnapshotsTest {
     }
 
     @Test
-    void shouldGiveTheClaimBackWhenRaftThrowsAnError() throws Exception {
-        RecordingCallback raft = new RecordingCallback().onProcess(message -> {
-            throw new AssertionError("of Raft");
-        });
-        ReceivedSnapshots snapshotStore = snapshotStore(raft);
-        assertThatThrownBy(() -> snapshotStore.receive(SNAPSHOT, snapshotData()))
-                .isInstanceOf(AssertionError.class);
-        assertThat(snapshotStore.path(key(INDEX))).doesNotExist();
-
-        raft.onProcess(message -> {});
-        snapshotStore.receive(SNAPSHOT, snapshotData());
-
-        assertGoneWithOneDelete(snapshotStore);
-    }
-
-    @Test
     void shouldGiveTheClaimBackWhenRaftFailsLater() throws Exception {
-        RecordingCallback raft = new RecordingCallback();
-        raft.backpressure().holdWhen(message -> true);
-        ReceivedSnapshots snapshotStore = snapshotStore(raft);
-        snapshotStore.receive(SNAPSHOT, snapshotData());
+        raft.holdWhen(message -> true);
+        ReceivedSnapshots snapshotStore = snapshotStore();
+        receive(snapshotStore, SNAPSHOT, 100);
         assertThat(snapshotStore.path(key(INDEX))).exists();
 
-        raft.backpressure().fail(new RejectedExecutionException("closing"));
+        raft.fail(new RejectedExecutionException("closing"));
 
         assertThat(snapshotStore.path(key(INDEX))).doesNotExist();
-    }
-
-    @Test
-    void shouldGiveTheClaimBackWhenTheSnapshotDataThrowsAnError() throws Exception {
-        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
-        InputStream broken = new InputStream() {
-            @Override
-            public int read() {
-                throw new AssertionError("of the network");
-            }
-        };
-        snapshotStore.receive(SNAPSHOT, snapshotData());
-        assertThatThrownBy(() -> snapshotStore.receive(SNAPSHOT, broken)).isInstanceOf(AssertionError.class);
-
-        assertGoneWithOneDelete(snapshotStore);
     }
 
     @Test
     void shouldKeepCapacityForOthersWhenOneMemberSendsSnapshotDataWithoutEnd() throws Exception {
         ReceivedSnapshots snapshotStore =
-                new ReceivedSnapshots(new FileSnapshotStore(folder, 350), new RecordingCallback());
-        snapshotStore.receive(snapshot(0xa, 1), snapshotData());
-        snapshotStore.receive(snapshot(0xa, 2), snapshotData());
+                new ReceivedSnapshots(new FileSnapshotStore(folder, 350));
+        receive(snapshotStore, snapshot(0xa, 1), 100);
+        receive(snapshotStore, snapshot(0xa, 2), 100);
 
-        assertThatThrownBy(() -> snapshotStore.receive(snapshot(0xa, 3), snapshotData()))
+        assertThatThrownBy(() -> receive(snapshotStore, snapshot(0xa, 3), 100))
                 .hasMessageEndingWith("200 bytes from member a, and the last 150 bytes are kept for other members");
 
-        snapshotStore.receive(snapshot(0xb, 3), snapshotData());
+        receive(snapshotStore, snapshot(0xb, 3), 100);
         assertThat(snapshotStore.path(key(3))).hasSize(100);
-    }
-
-    @Test
-    void shouldRenameTheFileWhenItCameAsAnUpload() throws Exception {
-        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
-        Path upload = Files.write(folder.toRealPath().resolve("upload"), new byte[100]);
-
-        snapshotStore.receive(SNAPSHOT, upload);
-
-        assertThat(upload).doesNotExist();
-        assertGoneWithOneDelete(snapshotStore);
     }
 
     /** As an earlier run has left it. */
@@ -169,16 +131,15 @@ class ReceivedSnapshotsTest {
 
     private static List<Long> indexes(ReceivedSnapshots snapshotStore) throws IOException {
         return snapshotStore.list().stream()
-                .map(FileSnapshotStore.Stored::index)
+                .map(each -> each.key().index())
                 .toList();
     }
 
     @Test
     void shouldDeleteWhatIsTooOldUnlessItIsArrivingAgain() throws Exception {
-        RecordingCallback raft = new RecordingCallback();
-        raft.backpressure().holdWhen(message -> true);
-        ReceivedSnapshots snapshotStore = snapshotStore(raft);
-        snapshotStore.receive(snapshot(0xa, 3), snapshotData());
+        raft.holdWhen(message -> true);
+        ReceivedSnapshots snapshotStore = snapshotStore();
+        receive(snapshotStore, snapshot(0xa, 3), 100);
         leave(snapshotStore, 1, Duration.ofHours(25));
         leave(snapshotStore, 2, Duration.ofHours(23));
         leave(snapshotStore, 3, Duration.ofHours(25));
@@ -191,29 +152,18 @@ class ReceivedSnapshotsTest {
     @Test
     void shouldEvictTheOldestButNeitherTheFreshNorTheLatestWhenSpaceIsNeeded() throws Exception {
         ReceivedSnapshots snapshotStore =
-                new ReceivedSnapshots(new FileSnapshotStore(folder, 400), new RecordingCallback());
+                new ReceivedSnapshots(new FileSnapshotStore(folder, 400));
         leave(snapshotStore, 1, Duration.ofHours(1));
         leave(snapshotStore, 2, Duration.ofHours(2));
         leave(snapshotStore, 3, Duration.ZERO);
         leave(snapshotStore, 4, Duration.ofHours(3));
 
-        assertThat(snapshotStore.evictableBytes()).isEqualTo(200);
-        snapshotStore.evict(100);
+        snapshotStore.makeSpace(201);
+        assertThat(indexes(snapshotStore)).as("when evicting would not be enough").hasSize(4);
+        snapshotStore.makeSpace(100);
         assertThat(indexes(snapshotStore)).containsExactly(1L, 3L, 4L);
-        snapshotStore.evict(400);
+        snapshotStore.makeSpace(200);
         assertThat(indexes(snapshotStore)).containsExactly(3L, 4L);
-    }
-
-    @Test
-    void shouldEvictWhenAStreamFindsTheQuotaUsedUp() throws Exception {
-        ReceivedSnapshots snapshotStore =
-                new ReceivedSnapshots(new FileSnapshotStore(folder, 200), new RecordingCallback());
-        leave(snapshotStore, 1, Duration.ofHours(2));
-        leave(snapshotStore, 2, Duration.ofHours(1));
-
-        snapshotStore.receive(snapshot(0xa, 3), snapshotData());
-
-        assertThat(indexes(snapshotStore)).containsExactly(2L, 3L);
     }
 
     private static Message snapshot(long from, long index) {
@@ -222,24 +172,25 @@ class ReceivedSnapshotsTest {
         return message.build();
     }
 
-    private static SnapshotKey key(long index) {
-        return new SnapshotKey(0, TERM, index);
+    private static Key key(long index) {
+        return new Key(0, TERM, index);
     }
 
     @Test
     void shouldKeepTheLatestOfEachGroupUntilItExpiresWhenSpaceIsNeeded() throws IOException {
-        ReceivedSnapshots snapshotStore = snapshotStore(new RecordingCallback());
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(folder, 60));
         for (long group : new long[] {0, 7, 8}) {
             for (long index = 1; index <= 2; index++) {
-                Path file = Files.write(snapshotStore.path(new SnapshotKey(group, TERM, index)), new byte[10]);
+                Path file = Files.write(snapshotStore.path(new Key(group, TERM, index)), new byte[10]);
                 Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
             }
         }
 
-        snapshotStore.evict(Long.MAX_VALUE);
+        snapshotStore.makeSpace(30);
+        snapshotStore.makeSpace(40);
         assertThat(snapshotStore.list())
-                .extracting(SnapshotKey::of)
-                .containsExactly(key(2), new SnapshotKey(7, TERM, 2), new SnapshotKey(8, TERM, 2));
+                .extracting(FileSnapshotStore.Stored::key)
+                .containsExactly(key(2), new Key(7, TERM, 2), new Key(8, TERM, 2));
 
         snapshotStore.expire(Duration.ofDays(1));
         assertThat(snapshotStore.list()).isEmpty();

@@ -9,7 +9,6 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.ApiServer;
@@ -52,11 +51,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code POST /v1/snapshots}, over HTTP, before a transport that does what a test says. */
 class SnapshotsApiIT {
+    private static final int MAX_PENDING = 2;
     private static final MemberId A = MemberId.parse("a");
     private static final MemberId B = MemberId.parse("b");
 
@@ -70,7 +68,7 @@ class SnapshotsApiIT {
         throw new AssertionError("nothing is to be sent");
     };
 
-    private SnapshotsApi api;
+    private OutgoingSnapshots snapshots;
     private ApiServer server;
 
     @BeforeEach
@@ -90,15 +88,14 @@ class SnapshotsApiIT {
         Outgoing outgoing = new Outgoing(
                 A, peers, doing(StreamControl.class), events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
         FileSnapshotStore files = new FileSnapshotStore(folder.resolve("snapshot-data"));
-        api = new SnapshotsApi(
+        snapshots = new OutgoingSnapshots(
                 transport,
                 outgoing,
                 new SnapshotEvents(events),
-                new ReceivedSnapshots(files, doing(RaftCallback.class)),
-                Duration.ofDays(1),
-                new SpoolFolder(files),
-                new SourceFolder(Optional.empty()),
-                16);
+                files,
+                new SourceDirectory(Optional.empty()),
+                MAX_PENDING);
+        SnapshotsApi api = new SnapshotsApi(snapshots, new ReceivedSnapshots(files), Duration.ofDays(1));
         server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
         server.start();
     }
@@ -117,7 +114,7 @@ class SnapshotsApiIT {
     }
 
     private Path dataFile(long term, long index) {
-        return new FileSnapshotStore(folder.resolve("snapshot-data")).path(term, index);
+        return new FileSnapshotStore(folder.resolve("snapshot-data")).path(new FileSnapshotStore.Key(0, term, index));
     }
 
     @Test
@@ -177,11 +174,11 @@ class SnapshotsApiIT {
     }
 
     private void assertNoPlaceIsLost() throws Exception {
-        for (int i = 0; i <= SnapshotsApi.MAX_SENDING; i++) {
+        for (int i = 0; i <= MAX_PENDING; i++) {
             assertThat(post()).as("of post %d", i).isNotEqualTo(503);
         }
         // The response may come first.
-        await().untilAsserted(() -> assertThat(api.inFlight()).isZero());
+        await().untilAsserted(() -> assertThat(snapshots.inFlight()).isZero());
     }
 
     @Test
@@ -204,7 +201,7 @@ class SnapshotsApiIT {
 
     @Test
     void shouldReadNoFileAndHaveItsPlaceBackWhenNoFolderIsConfigured() throws Exception {
-        for (int i = 0; i <= SnapshotsApi.MAX_SENDING; i++) {
+        for (int i = 0; i <= MAX_PENDING; i++) {
             assertThat(post("?file=a.db")).isEqualTo(403);
         }
     }
@@ -216,37 +213,8 @@ class SnapshotsApiIT {
         assertNoPlaceIsLost();
     }
 
-    @ParameterizedTest
-    @CsvSource(quoteCharacter = '`', textBlock = """
-                    If-Match,      a"b,           400
-                    If-Match,      "a,            400
-                    If-Match,      a;b= c,        400
-                    If-None-Match, a"b,           400
-                    If-Match,      `"a", W/"b,c"`, 412
-                    If-None-Match, `"a,b", "c"`,  200
-                    If-None-Match, a,             200
-                    """)
-    void shouldNameAConditionThatCannotBeRead(String header, String value, int status) throws Exception {
-        Files.write(folder.resolve("snapshot-data").resolve("%016x-%016x.snap.db".formatted(7, 9)), new byte[10]);
-
-        HttpResponse<String> response = http.send(
-                HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
-                        .header(header, value)
-                        .build(),
-                BodyHandlers.ofString());
-
-        assertThat(response.statusCode()).isEqualTo(status);
-        if (status == 400) {
-            assertThat(JsonParser.parseString(response.body())
-                            .getAsJsonObject()
-                            .get("error")
-                            .getAsString())
-                    .startsWith(header + " " + value + ": expected ");
-        }
-    }
-
     @Test
-    void shouldLetGoOfTheSnapshotDataWhenIfNoneMatchIsNoList() throws Exception {
+    void shouldLetGoOfTheSnapshotDataWhenTheRangeIsOutsideOfIt() throws Exception {
         Path file = folder.resolve("snapshot-data").resolve("%016x-%016x.snap.db".formatted(7, 9));
         Files.write(file, new byte[10]);
         int requests = 200;
@@ -255,11 +223,11 @@ class SnapshotsApiIT {
         for (int i = 0; i < requests; i++) {
             HttpResponse<String> response = http.send(
                     HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + "/7-9"))
-                            .header("If-None-Match", "a;b= c")
+                            .header("Range", "bytes=10-")
                             .build(),
                     BodyHandlers.ofString());
 
-            assertThat(response.statusCode()).isEqualTo(400);
+            assertThat(response.statusCode()).isEqualTo(416);
         }
 
         assertThat(openFiles() - before).isLessThan(requests / 2);

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.spi.SnapshotSource;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -11,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Opens the files that the node names as snapshot data: regular files that are directly in one directory. Any thread. */
-public final class SourceFolder {
+public final class SourceDirectory {
     /** The option that names the directory. Errors quote it. */
     public static final String OPTION = "--snapshot-source-dir";
 
@@ -21,16 +22,16 @@ public final class SourceFolder {
     /** To close this file would release the sidecar's lock on the directory, if it has one. */
     private static final String LOCK = "rafthttp.lock";
 
-    private final Optional<Path> folder;
+    private final Optional<Path> directory;
 
-    /** @param folder empty if the node may name no files */
-    public SourceFolder(Optional<Path> folder) {
-        this.folder = folder;
+    /** @param directory empty if the node may name no files */
+    public SourceDirectory(Optional<Path> directory) {
+        this.directory = directory;
     }
 
     /** @throws IllegalArgumentException if the name is not that of such a file, or the file cannot be read */
-    FileChannel open(String name) {
-        Path from = folder.orElseThrow(
+    SnapshotSource open(String name) {
+        Path from = directory.orElseThrow(
                 () -> RefusedRequestException.forbidden("no files are read: expected a start with " + OPTION));
         if (!NAME.matcher(name).matches() || name.equalsIgnoreCase(LOCK)) {
             throw new IllegalArgumentException("file \"" + name + "\": expected the name of a file in " + OPTION
@@ -42,7 +43,7 @@ public final class SourceFolder {
                     "file \"" + name + "\": expected a regular file in " + from + ", and no link, pipe or device");
         }
         try {
-            return FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
+            return SnapshotSource.of(FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS));
         } catch (IOException e) {
             throw new IllegalArgumentException("file \"" + name + "\": expected one that can be read, but " + e, e);
         }

@@ -3,13 +3,18 @@ package dev.rafthttp.sidecar.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.spi.AsyncSnapshotData;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotSource;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -19,57 +24,35 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class SpooledDataTest {
+class SpoolTest {
     private static final int MIB = 1 << 20;
     private static final int QUOTA = 5 * MIB;
 
     private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private final List<Long> consumed = new ArrayList<>();
 
     @TempDir
     private Path folder;
 
-    private SpoolFolder spools;
+    private SpoolSpace spools;
 
     @BeforeEach
     void open() {
-        spools = new SpoolFolder(new FileSnapshotStore(folder, QUOTA));
+        spools = new SpoolSpace(new FileSnapshotStore(folder, QUOTA));
     }
 
-    private static final class Posted extends AsyncSnapshotData {
-        private final ByteArrayInputStream in;
-        private final boolean breaks;
-
-        Posted(byte[] data, boolean breaks) {
-            in = new ByteArrayInputStream(data);
-            this.breaks = breaks;
-        }
-
-        @Override
-        public boolean isReadable(Runnable arrived) {
-            return true;
-        }
-
-        @Override
-        public int read() {
-            return in.read();
-        }
-
-        @Override
-        public int read(byte[] target, int offset, int length) throws IOException {
-            if (breaks && in.available() == 0) {
-                throw new IOException("the node has gone");
-            }
-            return in.read(target, offset, length);
-        }
+    private Spool spool(InputStream post, long size) {
+        return new Spool(SnapshotSource.of(post, size), spools, tasks::add, consumed::add);
     }
 
-    private byte[] readAll(SpooledData data) throws IOException {
+    private byte[] readAll(Spool data) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        byte[] piece = new byte[50_000];
-        for (int count = 0; count >= 0; count = data.read(piece)) {
-            all.write(piece, 0, count);
-            AtomicBoolean isWoken = new AtomicBoolean();
-            if (!data.isReadable(() -> isWoken.set(true))) {
+        ByteBuffer piece = ByteBuffer.allocate(50_000);
+        for (int count = data.read(0, piece); count >= 0; count = data.read(all.size(), piece.clear())) {
+            all.write(piece.array(), 0, count);
+            if (count == 0) {
+                AtomicBoolean isWoken = new AtomicBoolean();
+                data.demand(() -> isWoken.set(true));
                 tasks.remove().run();
                 assertThat(isWoken).isTrue();
             }
@@ -83,14 +66,13 @@ class SpooledDataTest {
         byte[] bytes = new byte[mebibytes * MIB];
         new Random(1).nextBytes(bytes);
 
-        try (SpooledData data =
-                new SpooledData(new Posted(bytes, false), isSizeKnown ? bytes.length : -1, spools, tasks::add)) {
+        try (Spool data = spool(new ByteArrayInputStream(bytes), isSizeKnown ? bytes.length : -1)) {
             assertThat(readAll(data)).isEqualTo(bytes);
             assertThat(data.canRewind()).isEqualTo(fits);
             if (fits) {
-                data.rewind();
                 assertThat(readAll(data)).isEqualTo(bytes);
             }
+            assertThat(consumed).containsExactly((long) bytes.length);
             assertThat(folder).isEmptyDirectory();
         }
 
@@ -100,15 +82,21 @@ class SpooledDataTest {
 
     @Test
     void shouldFailWhenThePostBreaks() {
-        try (SpooledData data = new SpooledData(new Posted(new byte[100], true), -1, spools, tasks::add)) {
+        InputStream broken = new InputStream() {
+            @Override
+            public int read() throws IOException {
+                throw new IOException("the node has gone");
+            }
+        };
+        try (Spool data = spool(new SequenceInputStream(new ByteArrayInputStream(new byte[100]), broken), -1)) {
             assertThatThrownBy(() -> readAll(data)).hasMessage("the node has gone");
         }
     }
 
     @Test
     void shouldKeepNoSpaceWhenItIsClosedBeforeItCopies() throws IOException {
-        SpooledData data = new SpooledData(new Posted(new byte[100], false), 100, spools, tasks::add);
-        assertThat(data.isReadable(() -> {})).isFalse();
+        Spool data = spool(new ByteArrayInputStream(new byte[100]), 100);
+        data.demand(() -> {});
 
         data.close();
         tasks.remove().run();

@@ -1,0 +1,49 @@
+package dev.rafthttp.sidecar.snapshots;
+
+import com.google.gson.JsonObject;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The IDs of snapshots in paths and events. Numbers are unsigned, decimal and unpadded, as in a message's JSON. */
+final class SnapshotIds {
+    private static final Pattern ID = Pattern.compile("(?:([1-9][0-9]*)-)?(0|[1-9][0-9]*)-(0|[1-9][0-9]*)");
+
+    private SnapshotIds() {}
+
+    /** GROUP-TERM-INDEX, or TERM-INDEX in group 0. */
+    static String of(Key key) {
+        return (key.group() == 0 ? "" : Long.toUnsignedString(key.group()) + "-") + Long.toUnsignedString(key.term())
+                + "-" + Long.toUnsignedString(key.index());
+    }
+
+    /** Of a transfer to or from a peer. */
+    static String of(MemberId peer, Key key) {
+        return peer + "-" + of(key);
+    }
+
+    /** The inverse of {@link #of(Key)}; empty if the text has another form, or a number of more than 64 bits. */
+    static Optional<Key> parse(String id) {
+        Matcher numbers = ID.matcher(id);
+        if (!numbers.matches()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(new Key(
+                    numbers.group(1) == null ? 0 : Long.parseUnsignedLong(numbers.group(1)),
+                    Long.parseUnsignedLong(numbers.group(2)),
+                    Long.parseUnsignedLong(numbers.group(3))));
+        } catch (NumberFormatException tooLarge) {
+            return Optional.empty();
+        }
+    }
+
+    /** The JSON {@code {"id": …}}, with which responses and events begin. */
+    static JsonObject json(String id) {
+        JsonObject json = new JsonObject();
+        json.addProperty("id", id);
+        return json;
+    }
+}

@@ -1,0 +1,235 @@
+package dev.rafthttp.sidecar.snapshots;
+
+import com.google.gson.JsonObject;
+import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.admin.http.BodySource;
+import dev.rafthttp.admin.http.BodyType;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.messages.FrameBatch;
+import dev.rafthttp.sidecar.messages.Outgoing;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import dev.rafthttp.spi.SnapshotSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.Fields;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.UrlEncoded;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The HTTP side of one {@code POST /v1/snapshots}: reads the frame with the message, leaves the rest of the body to a
+ * {@link BodySource}, and responds exactly once. No thread waits for the node.
+ *
+ * <p>One thread at a time reads the frame. Afterwards any thread may respond, also while another reads the data.
+ */
+final class SnapshotPost implements NodeFrameDecoder.Sink {
+    private static final String FORMAT =
+            "; the body is a big-endian u64 length, that many bytes of a message, and the data";
+
+    private final Request request;
+    private final Response response;
+    private final Callback callback;
+    private final MemberId member;
+    private final NodeFrameDecoder decoder;
+    private final BiConsumer<Routed, SnapshotPost> sender;
+    private final AtomicBoolean responded = new AtomicBoolean();
+
+    private Optional<String> file = Optional.empty();
+    private @Nullable Routed message;
+    private volatile @Nullable BodySource data;
+
+    /** @param sender gets the message when it has been read, and then has to respond */
+    SnapshotPost(
+            Request request,
+            Response response,
+            Callback callback,
+            Outgoing outgoing,
+            BiConsumer<Routed, SnapshotPost> sender) {
+        this.request = request;
+        this.response = response;
+        this.callback = callback;
+        this.sender = sender;
+        member = outgoing.member();
+        decoder = outgoing.newDecoder();
+    }
+
+    void start() {
+        try {
+            BodyType.check(request, FrameBatch.CONTENT_TYPE);
+            file = fileOf(request);
+        } catch (IllegalArgumentException e) {
+            reject(Json.statusOf(e), String.valueOf(e.getMessage()));
+            return;
+        }
+        readFrame();
+    }
+
+    private static Optional<String> fileOf(Request request) {
+        String query = Objects.requireNonNullElse(request.getHttpURI().getQuery(), "");
+        Fields fields = new Fields(true);
+        try {
+            UrlEncoded.decodeUtf8To(query, fields);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("the query is not percent-encoded UTF-8: expected ?file=NAME", e);
+        }
+        List<String> names = fields.getValuesOrEmpty("file");
+        // A misspelt name would send a snapshot without data.
+        if (names.size() > 1 || fields.getSize() != names.size()) {
+            throw new IllegalArgumentException("query " + query + ": expected ?file=NAME, or none");
+        }
+        return names.stream().findFirst();
+    }
+
+    /** The name of the file with the snapshot data; empty if the data is in the body. */
+    Optional<String> file() {
+        return file;
+    }
+
+    /** The rest of the body. Closed by the response. */
+    BodySource data() {
+        return Objects.requireNonNull(data);
+    }
+
+    private void readFrame() {
+        try {
+            for (Content.Chunk chunk = request.read(); chunk != null; chunk = request.read()) {
+                if (!take(chunk)) {
+                    return;
+                }
+            }
+            request.demand(this::readFrame);
+        } catch (FrameTooLargeException e) {
+            reject(HttpStatus.PAYLOAD_TOO_LARGE_413, e.getMessage() + FORMAT);
+        } catch (CorruptFrameException e) {
+            reject(HttpStatus.BAD_REQUEST_400, e.getMessage() + FORMAT);
+        } catch (MemoryLimitException e) {
+            busy(e.getMessage() + ": send a smaller message, or try again later");
+        } catch (IllegalArgumentException e) {
+            reject(Json.statusOf(e), String.valueOf(e.getMessage()));
+        } catch (RuntimeException | Error e) {
+            // Jetty would only log it, and leave the request open.
+            if (stopReading()) {
+                callback.failed(e);
+            }
+        }
+    }
+
+    /** Returns whether the frame needs more chunks. */
+    private boolean take(Content.Chunk chunk) {
+        if (Content.Chunk.isFailure(chunk)) {
+            // A transient failure is the idle timeout. A silent node costs only the connection, so it may go on.
+            if (chunk.isLast() && stopReading()) {
+                RefusedBody.unreadable(
+                        request, response, callback, chunk.getFailure(), decoder.offset(), Json::errorOf);
+            }
+            return !chunk.isLast();
+        }
+        try {
+            if (message == null) {
+                decoder.decode(chunk.getByteBuffer(), this);
+            }
+            if (message == null && chunk.isLast()) {
+                throw new IllegalArgumentException("the body ends at offset " + decoder.offset()
+                        + ", within its first frame: expected a big-endian u64 length, a Message of type MsgSnap,"
+                        + " and the snapshot data");
+            }
+            if (file.isPresent() && chunk.hasRemaining()) {
+                throw new IllegalArgumentException("the body goes on at offset " + decoder.offset()
+                        + ": expected only a frame, because a file is named");
+            }
+            if (message == null || (file.isPresent() && !chunk.isLast())) {
+                return true;
+            }
+            long size = request.getLength() < 0 ? SnapshotSource.UNKNOWN_SIZE : request.getLength() - decoder.offset();
+            data = new BodySource(chunk, request, size);
+        } finally {
+            if (data == null) {
+                chunk.release();
+            }
+        }
+        decoder.close();
+        // Nothing is read while the snapshot waits for its turn, or for a slow peer. The transport has its own timeout.
+        request.addIdleTimeoutListener(timeout -> false);
+        sender.accept(message, this);
+        return false;
+    }
+
+    /** Stops the decoder, because what follows is snapshot data. */
+    @Override
+    public boolean message(Message first, int encodedBytes) {
+        message = Routed.of(first);
+        return false;
+    }
+
+    @Override
+    public boolean envelope(Envelope first, int encodedBytes) {
+        message = Routed.sentBy(member, first);
+        return false;
+    }
+
+    /** Responds, unless that has happened: the whole body has been read. */
+    void accept(String id) {
+        if (stopReading()) {
+            Json.respond(response, callback, HttpStatus.ACCEPTED_202, SnapshotIds.json(id));
+        }
+    }
+
+    /** Responds, unless that has happened: the transfer has failed. */
+    void fail(String id, String reason) {
+        JsonObject error = SnapshotIds.json(id);
+        error.addProperty("error", "the snapshot was not sent: " + reason);
+        respondEarly(HttpStatus.BAD_GATEWAY_502, error);
+    }
+
+    void reject(int status, String error) {
+        RefusalLog.refused(request, status, error);
+        respondEarly(status, Json.errorOf(error));
+    }
+
+    /** Rejects the request for now. */
+    void busy(String error) {
+        response.getHeaders().put(HttpHeader.RETRY_AFTER, 1L);
+        reject(HttpStatus.SERVICE_UNAVAILABLE_503, error);
+    }
+
+    /** Responds before the end of the body, and then discards the rest. */
+    private void respondEarly(int status, JsonObject json) {
+        if (stopReading()) {
+            Callback discard = RefusedBody.lingering(request, response, callback);
+            BodySource rest = data;
+            Callback written = rest == null
+                    ? discard
+                    : Callback.from(
+                            () -> rest.whenReleased(discard::succeeded),
+                            failure -> rest.whenReleased(() -> discard.failed(failure)));
+            Json.respond(response, written, status, json);
+        }
+    }
+
+    /** Returns whether the caller is the first, and so has to end the exchange. */
+    private boolean stopReading() {
+        if (responded.getAndSet(true)) {
+            return false;
+        }
+        decoder.close();
+        IO.close(data);
+        return true;
+    }
+}

@@ -1,0 +1,75 @@
+package dev.rafthttp.microraft;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.spi.SnapshotReceiver;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives the large snapshot chunks that {@link MicroRaftTransport} sends as snapshot data: puts each back into its
+ * message, and gives that to the transport's callback. MicroRaft stores it. Thread-safe.
+ */
+public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkReceiver.class);
+
+    private final Path directory;
+    private final boolean isTemporary;
+
+    /**
+     * Creates the directory if it does not exist.
+     *
+     * @param directory keeps the chunks while they arrive; null for a temporary one, which {@link #close} deletes
+     * @throws UncheckedIOException if it cannot be created
+     */
+    public ChunkReceiver(@Nullable Path directory) {
+        isTemporary = directory == null;
+        try {
+            if (directory != null && !Files.isDirectory(directory)) {
+                Files.createDirectories(directory);
+            }
+            this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot create the directory for uploads; set uploadDirectory: " + e, e);
+        }
+    }
+
+    @Override
+    public Path directory() {
+        return directory;
+    }
+
+    /** @throws IOException if the chunk is corrupt, or larger than a quarter of the heap */
+    @Override
+    public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
+            throws IOException {
+        try (InputStream in = Files.newInputStream(data)) {
+            return raft.apply(
+                    new Envelope(snapshot.peer(), snapshot.group(), ChunkUploads.join(snapshot.message(), in)));
+        }
+    }
+
+    /** Deletes the directory if it is temporary. Call after closing the transport. */
+    @Override
+    public void close() {
+        if (!isTemporary) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                Files.deleteIfExists(file);
+            }
+            Files.delete(directory);
+        } catch (IOException | UncheckedIOException e) {
+            LOG.debug("the temporary directory {} was not deleted", directory, e);
+        }
+    }
+}

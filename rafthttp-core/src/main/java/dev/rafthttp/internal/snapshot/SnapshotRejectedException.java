@@ -1,0 +1,31 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.internal.protocol.Refusal;
+import java.io.IOException;
+
+/** A snapshot is not accepted. The exception's message goes to the sender. */
+public final class SnapshotRejectedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private final Refusal refusal;
+
+    public SnapshotRejectedException(Refusal refusal, String why) {
+        super(why);
+        this.refusal = refusal;
+    }
+
+    /** Why data was not stored; the exception itself if it already is a rejection. */
+    static SnapshotRejectedException notSaved(IOException cause) {
+        if (cause instanceof SnapshotRejectedException rejected) {
+            return rejected;
+        }
+        SnapshotRejectedException rejected =
+                new SnapshotRejectedException(Refusal.SNAPSHOT_NOT_SAVED, String.valueOf(cause.getMessage()));
+        rejected.initCause(cause);
+        return rejected;
+    }
+
+    public Refusal refusal() {
+        return refusal;
+    }
+}

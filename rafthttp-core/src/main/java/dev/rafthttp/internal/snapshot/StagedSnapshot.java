@@ -1,0 +1,93 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.spi.SnapshotReceiver;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The temporary file with the data of one snapshot, on its way to the {@link SnapshotReceiver}. Uploads and etcd's
+ * single requests both end here. One thread at a time; every method blocks.
+ */
+public final class StagedSnapshot {
+    private static final Logger LOG = LoggerFactory.getLogger(StagedSnapshot.class);
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private final StagingDirectory directory;
+    private final SnapshotReceiver receiver;
+    private final RaftCallback raft;
+    private final Path file;
+
+    StagedSnapshot(StagingDirectory directory, SnapshotReceiver receiver, RaftCallback raft) {
+        this.directory = directory;
+        this.receiver = receiver;
+        this.raft = raft;
+        file = directory.newTemporary();
+    }
+
+    Path file() {
+        return file;
+    }
+
+    /** Writes the data to the file, within the receiver's limits, and syncs it. */
+    public void write(MemberId sender, InputStream data) throws IOException {
+        directory.admit(sender, file);
+        byte[] buffer = new byte[BUFFER_BYTES];
+        long allowance = 0;
+        try (FileChannel out = StagingDirectory.open(file)) {
+            for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
+                if (count > allowance) {
+                    // The sender waits for the last sync with a timeout, so little must be left for it.
+                    out.force(false);
+                    allowance = directory.reserve(count);
+                }
+                allowance -= count;
+                for (ByteBuffer piece = ByteBuffer.wrap(buffer, 0, count); piece.hasRemaining(); ) {
+                    out.write(piece);
+                }
+            }
+            out.force(true);
+        }
+    }
+
+    /** Gives the complete file to the receiver. Does not throw. {@link #discard} must follow when the stage completes. */
+    public CompletionStage<Void> deliver(Envelope snapshot) {
+        try {
+            return Objects.requireNonNull(
+                    receiver.receive(snapshot, file, this::process), "the receiver of snapshots returned null");
+        } catch (IOException e) {
+            return CompletableFuture.failedStage(SnapshotRejectedException.notSaved(e));
+        } catch (RuntimeException | Error e) {
+            return CompletableFuture.failedStage(e);
+        }
+    }
+
+    private CompletionStage<Void> process(Envelope snapshot) {
+        try {
+            return raft.process(snapshot);
+        } catch (Exception | Error e) {
+            return CompletableFuture.failedStage(e);
+        }
+    }
+
+    /** Deletes the file, unless the receiver has moved it. */
+    public void discard() {
+        directory.release(file);
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            LOG.warn("cannot delete {}: {}", file, e.toString());
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package dev.rafthttp.internal.snapshot;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
+import dev.rafthttp.internal.util.SafeFiles;
+import dev.rafthttp.spi.SnapshotReceiver;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * The files of the snapshots that are arriving, in the directory and within the space of a {@link SnapshotReceiver}. A
+ * partial file that no upload uses stays for a later attempt, until it is too old, its space is needed, or a later
+ * snapshot has arrived.
+ *
+ * <p>Any thread; every method blocks. The lock only keeps a file from being deleted while it is taken into use.
+ */
+final class StagingDirectory {
+    /** Raft offers a snapshot again within seconds, and a leader that restarts within minutes. */
+    static final Duration MAX_AGE = Duration.ofHours(1);
+
+    /** How much is written before a sync begins, and before the free space is checked again. */
+    static final long STRIDE_BYTES = 8 << 20;
+
+    private static final String PREFIX = "upload-";
+    private static final String TEMPORARY_SUFFIX = ".tmp";
+    private static final Pattern PARTIAL = Pattern.compile(
+            PREFIX + "(\\p{XDigit}{16})-(\\p{XDigit}{16})-\\p{XDigit}{16}-(\\p{XDigit}{16})\\.part");
+
+    private final SnapshotReceiver receiver;
+
+    // Guarded by this.
+    private final Set<Path> inUse = new HashSet<>();
+
+    private record Unused(Path path, long sender, long group, long index, long bytes, Instant modified) {}
+
+    StagingDirectory(SnapshotReceiver receiver) {
+        this.receiver = receiver;
+    }
+
+    /** The partial file of an upload. Each sender has its own, so that no member can alter another's upload. */
+    Path pathOf(MemberId sender, Offer offer) {
+        String name = LongStream.of(sender.value(), offer.group(), offer.term(), offer.index())
+                .mapToObj(HexFormat.of()::toHexDigits)
+                .collect(Collectors.joining("-", PREFIX, ".part"));
+        return receiver.directory().resolve(name);
+    }
+
+    /** A name, already in use, for a file from which no upload resumes. */
+    Path newTemporary() {
+        Path file = receiver.directory().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX);
+        acquire(file);
+        return file;
+    }
+
+    synchronized void acquire(Path file) {
+        inUse.add(file);
+    }
+
+    synchronized void release(Path file) {
+        inUse.remove(file);
+    }
+
+    private synchronized boolean isInUse(Path file) {
+        return inUse.contains(file);
+    }
+
+    synchronized void deleteIfUnused(Path file) throws IOException {
+        if (!inUse.contains(file)) {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /** Opens or creates a file that only its owner can read. */
+    static FileChannel open(Path file) throws IOException {
+        Set<StandardOpenOption> options =
+                EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        return file.getFileSystem().supportedFileAttributeViews().contains("posix")
+                ? FileChannel.open(
+                        file,
+                        options,
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
+                : FileChannel.open(file, options);
+    }
+
+    /** Deletes the partial files that are too old, and the temporary files that a crash has left. */
+    void deleteExpired(Instant now) throws IOException {
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(receiver.directory(), PREFIX + "*" + TEMPORARY_SUFFIX)) {
+            for (Path file : files) {
+                deleteIfUnused(file);
+            }
+        }
+        delete(unused().stream().filter(file -> file.modified.plus(MAX_AGE).isBefore(now)));
+    }
+
+    /** Deletes what a snapshot has made useless. */
+    void deleteUpTo(long group, long index) throws IOException {
+        delete(unused().stream().filter(file -> file.group == group && Long.compareUnsigned(file.index, index) <= 0));
+    }
+
+    /** Keeps only the newest partial files of a sender. */
+    void deleteExcess(MemberId sender) throws IOException {
+        delete(unused().stream()
+                .filter(file -> file.sender == sender.value())
+                .sorted(Comparator.comparing(Unused::modified).reversed())
+                .skip(Peer.MAX_SNAPSHOTS));
+    }
+
+    /** @throws SnapshotRejectedException if the receiver takes no more from the sender */
+    void admit(MemberId sender, Path file) throws SnapshotRejectedException {
+        try {
+            receiver.admit(sender, Files.exists(file) ? Files.size(file) : 0);
+        } catch (IOException e) {
+            throw new SnapshotRejectedException(Refusal.INSUFFICIENT_STORAGE, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Makes space for more bytes: from the oldest unused files, and from the receiver if those are not enough.
+     *
+     * @return how many bytes may be written before the next call, up to {@link #STRIDE_BYTES}
+     * @throws SnapshotRejectedException if not even deleting all would do. Then none is deleted
+     */
+    long reserve(long bytes) throws IOException {
+        long free = receiver.freeBytes();
+        if (free < bytes) {
+            List<Unused> files = unused();
+            long reclaimable = files.stream().mapToLong(Unused::bytes).sum();
+            if (free + reclaimable < bytes) {
+                receiver.makeSpace(bytes - reclaimable);
+                free = receiver.freeBytes();
+            }
+            boolean isEnough = free + reclaimable >= bytes;
+            for (Iterator<Unused> oldest = files.iterator(); isEnough && free < bytes && oldest.hasNext(); ) {
+                deleteIfUnused(oldest.next().path);
+                free = receiver.freeBytes();
+            }
+            if (free < bytes) {
+                throw new SnapshotRejectedException(
+                        Refusal.INSUFFICIENT_STORAGE,
+                        bytes + " more bytes are needed, and the disk and the quota allow "
+                                + (isEnough ? free : free + reclaimable));
+            }
+        }
+        return Math.min(free, STRIDE_BYTES);
+    }
+
+    /** The oldest first. */
+    private List<Unused> unused() throws IOException {
+        List<Unused> unused = new ArrayList<>();
+        SafeFiles.list(receiver.directory()).forEach((file, attributes) -> {
+            Matcher name = PARTIAL.matcher(file.getFileName().toString());
+            if (name.matches() && !isInUse(file)) {
+                unused.add(new Unused(
+                        file,
+                        HexFormat.fromHexDigitsToLong(name.group(1)),
+                        HexFormat.fromHexDigitsToLong(name.group(2)),
+                        HexFormat.fromHexDigitsToLong(name.group(3)),
+                        attributes.size(),
+                        attributes.lastModifiedTime().toInstant()));
+            }
+        });
+        unused.sort(Comparator.comparing(Unused::modified));
+        return unused;
+    }
+
+    private void delete(Stream<Unused> files) throws IOException {
+        for (Unused file : files.toList()) {
+            deleteIfUnused(file.path);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package dev.rafthttp.spi;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+
+/** The snapshot data in a file. */
+final class FileSource implements SnapshotSource {
+    private final FileChannel file;
+    private final long size;
+
+    private FileSource(FileChannel file, long size) {
+        this.file = file;
+        this.size = size;
+    }
+
+    static SnapshotSource of(FileChannel file) throws IOException {
+        try {
+            return new FileSource(file, file.size());
+        } catch (IOException e) {
+            file.close();
+            throw e;
+        }
+    }
+
+    /** Leaves a failure to the first read, so that Raft gets its report. */
+    static SnapshotSource open(Path path) {
+        try {
+            return of(FileChannel.open(path));
+        } catch (IOException e) {
+            InputStream unreadable = new InputStream() {
+                @Override
+                public int read() throws IOException {
+                    throw new IOException("the snapshot data cannot be read: " + e, e);
+                }
+            };
+            return new StreamSource(unreadable, UNKNOWN_SIZE);
+        }
+    }
+
+    @Override
+    public long size() {
+        return size;
+    }
+
+    @Override
+    public int read(long position, ByteBuffer target) throws IOException {
+        return file.read(target, position);
+    }
+
+    @Override
+    public boolean canRewind() {
+        return true;
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}
