@@ -1,7 +1,6 @@
 package dev.rafthttp.metrics.export;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.metrics.export.TransportCounts.Counted;
 import dev.rafthttp.spi.TransportListener;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
@@ -9,8 +8,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
-import io.micrometer.core.instrument.Tags;
-import io.prometheus.metrics.model.registry.MetricType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,104 +31,62 @@ public final class MicrometerMetrics {
      * @param local the transport's own member
      */
     public static TransportListener in(MeterRegistry registry, MemberId local) {
-        return new TransportCounts(local, new Meters(registry));
+        return new TransportMeters(local, new SeriesTable(new Meters(registry)));
     }
 
-    /**
-     * Registers and removes the meters of each peer. Micrometer must know a meter before it asks for its value. So they
-     * are registered when the peer is added, and when something is counted for the first time. Any thread. Guarded by
-     * its own lock.
-     */
-    private static final class Meters implements TransportCounts.Listener {
+    /** Keeps a meter registered for each series. Guarded by the lock of the table. */
+    private static final class Meters implements SeriesTable.Listener {
         private final MeterRegistry registry;
-        private final Map<MemberId, Map<Series, Meter>> byPeer = new HashMap<>();
-
-        /** One meter: a metric with values for its labels. */
-        private record Series(Metric metric, List<String> labels) {
-            Tags tags() {
-                return Tags.of(IntStream.range(0, labels.size())
-                        .mapToObj(i -> Tag.of(metric.labels().get(i), labels.get(i)))
-                        .toList());
-            }
-
-            String name(String suffix) {
-                String name = metric.name();
-                return name.endsWith(suffix) ? name.substring(0, name.length() - suffix.length()) : name;
-            }
-
-            double number(Supplier<Counted> counted) {
-                return read(metric, counted.get()).numbers().getOrDefault(labels, 0.0);
-            }
-
-            Durations.Counted durations(Supplier<Counted> counted) {
-                return read(metric, counted.get()).durations().getOrDefault(labels, Durations.Counted.NONE);
-            }
-        }
+        private final Map<Series, Meter> meters = new HashMap<>();
 
         Meters(MeterRegistry registry) {
             this.registry = registry;
         }
 
-        private static Samples read(Metric metric, Counted counted) {
-            Samples samples = new Samples();
-            metric.reader().accept(counted, samples);
-            return samples;
+        @Override
+        public void added(Series series, Supplier<Reading> value) {
+            meters.put(series, register(series.metric(), tags(series), value));
         }
 
         @Override
-        public synchronized void appeared(MemberId peer, Supplier<Counted> counted) {
-            Map<Series, Meter> known = byPeer.computeIfAbsent(peer, any -> new HashMap<>());
-            Counted now = counted.get();
-            for (Metric metric : Metric.ALL) {
-                Samples samples = read(metric, now);
-                samples.numbers()
-                        .keySet()
-                        .forEach(labels ->
-                                known.computeIfAbsent(new Series(metric, labels), series -> register(series, counted)));
-                samples.durations()
-                        .keySet()
-                        .forEach(labels ->
-                                known.computeIfAbsent(new Series(metric, labels), series -> register(series, counted)));
+        public void removed(Series series) {
+            Meter meter = meters.remove(series);
+            if (meter != null) {
+                registry.remove(meter);
             }
         }
 
-        /** Micrometer refers to the second argument only weakly, so the functions use and keep what they capture. */
-        private Meter register(Series series, Supplier<Counted> counted) {
-            MetricType type = series.metric().type();
-            if (type == MetricType.HISTOGRAM) {
-                return FunctionTimer.builder(
-                                series.name("_seconds"),
-                                counted,
-                                any -> series.durations(counted).count(),
-                                any -> series.durations(counted).seconds(),
-                                TimeUnit.SECONDS)
-                        .tags(series.tags())
-                        .description(series.metric().help())
-                        .register(registry);
-            }
-            if (type == MetricType.COUNTER) {
-                return FunctionCounter.builder(series.name("_total"), counted, any -> series.number(counted))
-                        .tags(series.tags())
-                        .description(series.metric().help())
-                        .register(registry);
-            }
-            return Gauge.builder(series.metric().name(), () -> series.number(counted))
-                    .tags(series.tags())
-                    .description(series.metric().help())
-                    .register(registry);
+        /** Micrometer refers to the second argument only weakly, so the functions capture it. */
+        private Meter register(Metric metric, List<Tag> tags, Supplier<Reading> value) {
+            return switch (metric.type) {
+                case HISTOGRAM ->
+                    FunctionTimer.builder(
+                                    metric.nameWithout("_seconds"),
+                                    value,
+                                    any -> value.get().count(),
+                                    any -> value.get().value(),
+                                    TimeUnit.SECONDS)
+                            .tags(tags)
+                            .description(metric.help)
+                            .register(registry);
+                case COUNTER ->
+                    FunctionCounter.builder(metric.nameWithout("_total"), value, any -> value.get().value())
+                            .tags(tags)
+                            .description(metric.help)
+                            .register(registry);
+                default ->
+                    Gauge.builder(metric.fullName, () -> value.get().value())
+                            .tags(tags)
+                            .description(metric.help)
+                            .register(registry);
+            };
         }
 
-        @Override
-        public synchronized void removed(MemberId peer) {
-            Map<Series, Meter> gone = byPeer.remove(peer);
-            if (gone != null) {
-                gone.values().forEach(registry::remove);
-            }
-        }
-
-        @Override
-        public synchronized String toString() {
-            return "meters of the peers " + byPeer.keySet();
+        private static List<Tag> tags(Series series) {
+            List<String> names = series.metric().labelNames();
+            return IntStream.range(0, names.size())
+                    .mapToObj(i -> Tag.of(names.get(i), series.labels().get(i)))
+                    .toList();
         }
     }
 }

@@ -7,29 +7,32 @@ import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricFamilyDescriptor;
 import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.prometheus.metrics.model.snapshots.UnknownSnapshot;
+import io.prometheus.metrics.model.snapshots.UnknownSnapshot.UnknownDataPointSnapshot;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The metrics of transports for Prometheus, which docs/reference/metrics.md lists. Any thread.
  *
- * <p>Transports count in arrays of their own. Labels and snapshots are made when Prometheus asks. The series of a peer
- * disappear when the peer is removed, and so do those of a transport without peers.
+ * <p>The series of a peer disappear when the peer is removed, and so do those of a transport without peers.
  */
 public final class PrometheusMetrics implements MultiCollector {
-    private static final String TOTAL = "_total";
-
-    private final Map<MemberId, TransportCounts> transports = new ConcurrentHashMap<>();
+    private final SeriesTable table = new SeriesTable(new SeriesTable.Listener() {});
 
     /** Makes metrics that are in no registry yet. */
     public PrometheusMetrics() {}
@@ -49,91 +52,67 @@ public final class PrometheusMetrics implements MultiCollector {
     /**
      * The metrics of one transport, for its builder.
      *
-     * @param local the transport's own member. A later transport of the same member replaces the earlier one
+     * @param local the transport's own member
      */
     public TransportListener of(MemberId local) {
-        TransportCounts counts = new TransportCounts(local, null);
-        transports.put(local, counts);
-        return counts;
+        return new TransportMeters(local, table);
     }
 
     @Override
     public MetricSnapshots collect() {
-        List<TransportCounts.Counted> counted = transports.values().stream()
-                .map(TransportCounts::counted)
-                .flatMap(Optional::stream)
-                .toList();
-        return new MetricSnapshots(
-                Metric.ALL.stream().map(metric -> snapshot(metric, counted)).toList());
+        Map<Metric, List<Series>> byMetric = table.series().stream().collect(Collectors.groupingBy(Series::metric));
+        return new MetricSnapshots(Stream.of(Metric.values())
+                .map(metric -> snapshot(metric, byMetric.getOrDefault(metric, List.of())))
+                .toList());
     }
 
-    private static MetricSnapshot snapshot(Metric metric, List<TransportCounts.Counted> counted) {
-        Samples samples = new Samples();
-        counted.forEach(transport -> metric.reader().accept(transport, samples));
+    private MetricSnapshot snapshot(Metric metric, List<Series> series) {
         MetricMetadata metadata = metadata(metric);
-        return switch (metric.type()) {
+        return switch (metric.type) {
             case COUNTER ->
                 new CounterSnapshot(
                         metadata,
-                        samples.numbers().entrySet().stream()
-                                .map(each -> CounterSnapshot.CounterDataPointSnapshot.builder()
-                                        .labels(labels(metric, each.getKey()))
-                                        .value(each.getValue())
-                                        .build())
-                                .toList());
+                        points(series, (labels, now) -> new CounterDataPointSnapshot(now.value(), labels, null, 0)));
             case GAUGE ->
                 new GaugeSnapshot(
                         metadata,
-                        samples.numbers().entrySet().stream()
-                                .map(each -> GaugeSnapshot.GaugeDataPointSnapshot.builder()
-                                        .labels(labels(metric, each.getKey()))
-                                        .value(each.getValue())
-                                        .build())
-                                .toList());
-            case HISTOGRAM ->
-                new HistogramSnapshot(
-                        metadata,
-                        samples.durations().entrySet().stream()
-                                .map(each -> HistogramSnapshot.HistogramDataPointSnapshot.builder()
-                                        .labels(labels(metric, each.getKey()))
-                                        .classicHistogramBuckets(ClassicHistogramBuckets.of(
-                                                each.getValue().upperBounds(),
-                                                each.getValue().counts()))
-                                        .sum(each.getValue().seconds())
-                                        .build())
-                                .toList());
+                        points(series, (labels, now) -> new GaugeDataPointSnapshot(now.value(), labels, null)));
+            case HISTOGRAM -> new HistogramSnapshot(metadata, points(series, PrometheusMetrics::histogram));
             default ->
                 new UnknownSnapshot(
                         metadata,
-                        samples.numbers().entrySet().stream()
-                                .map(each -> UnknownSnapshot.UnknownDataPointSnapshot.builder()
-                                        .labels(labels(metric, each.getKey()))
-                                        .value(each.getValue())
-                                        .build())
-                                .toList());
+                        points(series, (labels, now) -> new UnknownDataPointSnapshot(now.value(), labels, null)));
         };
     }
 
-    private static Labels labels(Metric metric, List<String> values) {
-        return Labels.of(metric.labels(), values);
+    private <T> List<T> points(List<Series> all, BiFunction<Labels, Reading, T> point) {
+        return all.stream()
+                .map(series ->
+                        point.apply(Labels.of(series.metric().labelNames(), series.labels()), table.read(series)))
+                .toList();
     }
 
-    /** The library adds the suffix of counters itself. */
+    private static HistogramDataPointSnapshot histogram(Labels labels, Reading reading) {
+        Map<Double, Long> buckets = new TreeMap<>(reading.buckets());
+        // A series that has just been removed has no buckets.
+        buckets.putIfAbsent(Double.POSITIVE_INFINITY, 0L);
+        return HistogramDataPointSnapshot.builder()
+                .labels(labels)
+                .classicHistogramBuckets(
+                        ClassicHistogramBuckets.of(List.copyOf(buckets.keySet()), List.copyOf(buckets.values())))
+                .sum(reading.value())
+                .build();
+    }
+
     private static MetricMetadata metadata(Metric metric) {
-        boolean isCounter = metric.type() == MetricType.COUNTER;
-        String name = metric.name();
-        return new MetricMetadata(isCounter ? name.substring(0, name.length() - TOTAL.length()) : name, metric.help());
+        String name = metric.type == MetricType.COUNTER ? metric.nameWithout("_total") : metric.fullName;
+        return new MetricMetadata(name, metric.help);
     }
 
     @Override
     public List<MetricFamilyDescriptor> getMetricFamilyDescriptors() {
-        return Metric.ALL.stream()
-                .map(metric -> MetricFamilyDescriptor.of(metric.type(), metadata(metric), metric.labels()))
+        return Stream.of(Metric.values())
+                .map(metric -> MetricFamilyDescriptor.of(metric.type, metadata(metric), metric.labelNames()))
                 .toList();
-    }
-
-    @Override
-    public String toString() {
-        return "metrics of " + transports.values();
     }
 }

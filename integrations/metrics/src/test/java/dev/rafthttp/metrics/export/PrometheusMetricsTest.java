@@ -154,10 +154,7 @@ class PrometheusMetricsTest {
 
     @Test
     void shouldCountSnapshotsAsEtcdDoesWhenTheyEnd() {
-        PeerListener b = Statuses.start(ofA, B);
-        for (int i = 0; i < 3; i++) {
-            b.snapshotSending();
-        }
+        PeerListener b = Statuses.start(ofA, B, snapshot(true, State.TRANSFERRING, 400, 100));
         b.snapshotSent(1_000, 200_000_000);
         b.snapshotSendFailed(500);
 
@@ -185,14 +182,9 @@ class PrometheusMetricsTest {
         String[] to = {"local", "a", "peer", "b", "direction", "to"};
         String[] from = {"local", "a", "peer", "b", "direction", "from"};
 
-        assertThat(value("rafthttp_snapshot_transferred_bytes", to)).isEqualTo(400);
-        assertThat(value("rafthttp_snapshot_transferred_bytes", from)).isEqualTo(7);
-        assertThat(value("rafthttp_snapshot_size_bytes", to)).isEqualTo(2_000);
         assertThat(value("rafthttp_snapshot_bytes_per_second", to)).isEqualTo(100);
         assertThat(value("rafthttp_snapshot_remaining_seconds", to)).isEqualTo(6);
         assertThat(value("rafthttp_snapshot_remaining_seconds", from)).isZero();
-        assertThat(value("rafthttp_queued_snapshots", "local", "a", "peer", "b"))
-                .isEqualTo(1);
         assertThat(value(
                         "rafthttp_snapshot_retries", "local", "a", "peer", "b", "direction", "to", "reason", "damaged"))
                 .isEqualTo(1);

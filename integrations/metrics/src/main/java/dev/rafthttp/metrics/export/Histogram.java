@@ -1,0 +1,39 @@
+package dev.rafthttp.metrics.export;
+
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/** Counts durations in etcd's buckets, each twice as wide as the one before. Guarded by its own lock. */
+final class Histogram implements Supplier<Reading> {
+    private final NavigableMap<Double, Long> buckets = new TreeMap<>();
+    private double seconds;
+
+    private Histogram(double firstBound, int finiteBuckets) {
+        for (int i = 0; i < finiteBuckets; i++) {
+            buckets.put(firstBound * (1 << i), 0L);
+        }
+        buckets.put(Double.POSITIVE_INFINITY, 0L);
+    }
+
+    /** From 0.1 ms to 3.3 s. */
+    static Histogram ofRoundTrips() {
+        return new Histogram(0.0001, 16);
+    }
+
+    /** From 0.1 s to 51 s. */
+    static Histogram ofSnapshots() {
+        return new Histogram(0.1, 10);
+    }
+
+    synchronized void record(long nanos) {
+        double duration = nanos / 1e9;
+        buckets.merge(buckets.ceilingKey(duration), 1L, Long::sum);
+        seconds += duration;
+    }
+
+    @Override
+    public synchronized Reading get() {
+        return new Reading(seconds, new TreeMap<>(buckets));
+    }
+}

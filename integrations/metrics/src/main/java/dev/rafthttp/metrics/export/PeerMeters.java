@@ -1,0 +1,354 @@
+package dev.rafthttp.metrics.export;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.StreamType;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes the series of one peer, from when it is started until it is closed. What the peer's status has is read from
+ * there; only the rest is counted here.
+ *
+ * <p>Any thread. Its lock is taken only when series are added or removed.
+ */
+final class PeerMeters implements PeerListener {
+    private static final int TYPES = MessageType.values().length;
+
+    private final MemberId local;
+    private final MemberId peer;
+    private final SeriesTable table;
+    private final IntConsumer peerCount;
+    private final Map<Series, LongAdder> counters = new ConcurrentHashMap<>();
+    private final Map<Lane, Histogram> roundTrips = new EnumMap<>(Lane.class);
+    private final Histogram snapshotsSent = Histogram.ofSnapshots();
+    private final Histogram snapshotsReceived = Histogram.ofSnapshots();
+
+    // Guarded by this.
+    private final Map<Series, Supplier<Reading>> sources = new HashMap<>();
+    private boolean published;
+
+    private final ByType sentMessages = new ByType(Metric.SENT_MESSAGES);
+    private final ByType sentBytes = new ByType(Metric.SENT_BYTES);
+    private final ByType receivedMessages = new ByType(Metric.RECEIVED_MESSAGES);
+    private final LongAdder allSentBytes;
+    private final LongAdder allReceivedBytes;
+
+    /** @param peerCount is given 1 when the series are published, and -1 when they are removed */
+    PeerMeters(MemberId local, MemberId peer, SeriesTable table, IntConsumer peerCount) {
+        this.local = local;
+        this.peer = peer;
+        this.table = table;
+        this.peerCount = peerCount;
+        allSentBytes = counter(Metric.PEER_SENT_BYTES, peer);
+        allReceivedBytes = counter(Metric.PEER_RECEIVED_BYTES, peer);
+        for (Lane lane : Lane.values()) {
+            Histogram histogram = Histogram.ofRoundTrips();
+            roundTrips.put(lane, histogram);
+            add(
+                    lane == Lane.PIPELINE
+                            ? Series.of(Metric.PROBE_ROUND_TRIPS, peer)
+                            : Series.of(Metric.ROUND_TRIPS, local, peer, lane.label()),
+                    histogram);
+        }
+        add(Series.of(Metric.SNAPSHOT_SEND_DURATIONS, peer), snapshotsSent);
+        add(Series.of(Metric.SNAPSHOT_RECEIVE_DURATIONS, peer), snapshotsReceived);
+        addZeroCounters();
+    }
+
+    /** Prometheus's {@code increase} misses the first event of a series that does not begin at 0. */
+    private void addZeroCounters() {
+        Stream.of(
+                        Metric.SEND_FAILURES,
+                        Metric.RECEIVE_FAILURES,
+                        Metric.SNAPSHOTS_SENT,
+                        Metric.SNAPSHOT_SEND_FAILURES,
+                        Metric.SNAPSHOTS_RECEIVED,
+                        Metric.SNAPSHOT_RECEIVE_FAILURES)
+                .forEach(metric -> counter(metric, peer));
+        counter(Metric.DISCONNECTS, local, peer);
+        counter(Metric.UNREACHABLE_REPORTS, local, peer);
+        for (Lane lane : Lane.values()) {
+            laneCounter(Metric.PROCESS_FAILURES, lane);
+        }
+        for (StreamType type : StreamType.values()) {
+            Stream.of(Metric.CLOSED_STREAMS, Metric.FAILED_STREAMS, Metric.CORRUPT_STREAMS)
+                    .forEach(metric -> laneCounter(metric, type.lane()));
+        }
+        for (Direction direction : Direction.values()) {
+            for (RetryReason reason : RetryReason.values()) {
+                counter(Metric.SNAPSHOT_RETRIES, local, peer, label(direction), reason.label());
+            }
+        }
+    }
+
+    @Override
+    public void started(Supplier<PeerStatus> status) {
+        StatusSeries series = new StatusSeries(status);
+        if (!status.get().remote()) {
+            series.add(Metric.ACTIVE_PEERS, now -> flag(now.activeSince().isPresent()), local, peer);
+        }
+        series.add(Metric.PEER_SLOW, now -> flag(now.link().filter(LinkStatus::slow).isPresent()), local, peer);
+        series.add(Metric.IMPERSONATIONS, PeerStatus::impersonated, local, peer);
+        series.add(
+                Metric.CLOCK_DIFFERENCE,
+                now -> now.probe().map(probe -> probe.clockDifferenceNanos() / 1e9).orElse(0.0),
+                local,
+                peer);
+        for (Lane lane : Lane.values()) {
+            series.addLane(Metric.QUEUED_MESSAGES, lane, LaneStatus::queuedMessages);
+            series.addLane(Metric.IN_DOUBT_MESSAGES, lane, LaneStatus::inDoubt);
+            series.addLane(Metric.CHECKSUM_MISMATCHES, lane, now -> now.encoding().checksumMismatches());
+        }
+        for (StreamType type : StreamType.values()) {
+            series.addLane(Metric.STREAM_ATTACHED, type.lane(), now -> flag(now.attached()));
+            series.addLane(Metric.STREAM_BATCHED, type.lane(), now -> flag(now.batched()));
+        }
+        series.addSnapshots(Metric.SNAPSHOTS_SENDING, Direction.OUTBOUND);
+        series.addSnapshots(Metric.SNAPSHOTS_RECEIVING, Direction.INBOUND);
+        publish(true);
+    }
+
+    @Override
+    public void closed() {
+        publish(false);
+    }
+
+    @Override
+    public void sent(Lane lane, MessageType type, int messages, long bytes) {
+        sentMessages.add(lane, type, messages);
+        sentBytes.add(lane, type, bytes);
+        allSentBytes.add(bytes);
+    }
+
+    @Override
+    public void received(Lane lane, MessageType type, int messages, long bytes) {
+        receivedMessages.add(lane, type, messages);
+        allReceivedBytes.add(bytes);
+    }
+
+    @Override
+    public void dropped(Lane lane, MessageType type, DropReason reason) {
+        dropped(Direction.OUTBOUND, lane, type, reason);
+    }
+
+    @Override
+    public void droppedReceived(Lane lane, MessageType type, DropReason reason) {
+        dropped(Direction.INBOUND, lane, type, reason);
+    }
+
+    private void dropped(Direction direction, Lane lane, MessageType type, DropReason reason) {
+        counter(Metric.DROPPED_MESSAGES, local, peer, label(direction), lane.label(), type, reason.label())
+                .increment();
+        counter(direction == Direction.OUTBOUND ? Metric.SEND_FAILURES : Metric.RECEIVE_FAILURES, peer)
+                .increment();
+    }
+
+    @Override
+    public void inDoubt(Lane lane, long messages) {
+        counter(Metric.SEND_FAILURES, peer).add(messages);
+    }
+
+    @Override
+    public void processFailed(Lane lane, MessageType type) {
+        laneCounter(Metric.PROCESS_FAILURES, lane).increment();
+    }
+
+    @Override
+    public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+        if (direction == Direction.OUTBOUND) {
+            laneCounter(Metric.CLOSED_STREAMS, type.lane()).increment();
+        }
+    }
+
+    @Override
+    public void failed(Lane lane) {
+        laneCounter(Metric.FAILED_STREAMS, lane).increment();
+    }
+
+    @Override
+    public void corrupt(Lane lane) {
+        laneCounter(Metric.CORRUPT_STREAMS, lane).increment();
+        counter(Metric.RECEIVE_FAILURES, peer).increment();
+    }
+
+    @Override
+    public void active(boolean active) {
+        if (!active) {
+            counter(Metric.DISCONNECTS, local, peer).increment();
+        }
+    }
+
+    @Override
+    public void unreachable() {
+        counter(Metric.UNREACHABLE_REPORTS, local, peer).increment();
+    }
+
+    @Override
+    public void snapshotSent(long bytes, long nanos) {
+        snapshotEnded(Direction.OUTBOUND, true, bytes, nanos);
+    }
+
+    @Override
+    public void snapshotSendFailed(long bytes) {
+        snapshotEnded(Direction.OUTBOUND, false, bytes, 0);
+    }
+
+    @Override
+    public void snapshotReceived(long bytes, long nanos) {
+        snapshotEnded(Direction.INBOUND, true, bytes, nanos);
+    }
+
+    @Override
+    public void snapshotReceiveFailed(long bytes) {
+        snapshotEnded(Direction.INBOUND, false, bytes, 0);
+    }
+
+    private void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
+        boolean sent = direction == Direction.OUTBOUND;
+        (sent ? allSentBytes : allReceivedBytes).add(bytes);
+        if (succeeded) {
+            counter(sent ? Metric.SNAPSHOTS_SENT : Metric.SNAPSHOTS_RECEIVED, peer).increment();
+            (sent ? snapshotsSent : snapshotsReceived).record(nanos);
+        } else {
+            counter(sent ? Metric.SNAPSHOT_SEND_FAILURES : Metric.SNAPSHOT_RECEIVE_FAILURES, peer)
+                    .increment();
+        }
+    }
+
+    @Override
+    public void snapshotRetried(Direction direction, RetryReason reason) {
+        counter(Metric.SNAPSHOT_RETRIES, local, peer, label(direction), reason.label())
+                .increment();
+    }
+
+    @Override
+    public void roundTrip(Lane lane, long nanos) {
+        Objects.requireNonNull(roundTrips.get(lane)).record(nanos);
+    }
+
+    private LongAdder laneCounter(Metric metric, Lane lane) {
+        return counter(metric, local, peer, lane.label());
+    }
+
+    /** The counter of a series, which is added on first use. */
+    private LongAdder counter(Metric metric, Object... labels) {
+        return counters.computeIfAbsent(Series.of(metric, labels), series -> {
+            LongAdder counter = new LongAdder();
+            add(series, () -> Reading.of(counter.doubleValue()));
+            return counter;
+        });
+    }
+
+    private synchronized void add(Series series, Supplier<Reading> source) {
+        sources.put(series, source);
+        if (published) {
+            table.add(series, source);
+        }
+    }
+
+    private synchronized void publish(boolean publish) {
+        if (publish != published) {
+            published = publish;
+            sources.forEach(publish ? table::add : table::remove);
+            peerCount.accept(publish ? 1 : -1);
+        }
+    }
+
+    private static String label(Direction direction) {
+        return direction == Direction.OUTBOUND ? "to" : "from";
+    }
+
+    private static int flag(boolean value) {
+        return value ? 1 : 0;
+    }
+
+    /** The counters of a metric by lane and type. On the message path, so they are found without allocation. */
+    private final class ByType {
+        private final Metric metric;
+        private final AtomicReferenceArray<@Nullable LongAdder> cache =
+                new AtomicReferenceArray<>(Lane.values().length * TYPES);
+
+        ByType(Metric metric) {
+            this.metric = metric;
+        }
+
+        void add(Lane lane, MessageType type, long amount) {
+            int index = lane.ordinal() * TYPES + type.getNumber();
+            LongAdder counter = cache.get(index);
+            if (counter == null) {
+                counter = counter(metric, local, peer, lane.label(), type);
+                cache.set(index, counter);
+            }
+            counter.add(amount);
+        }
+    }
+
+    /** Adds series that are read from the peer's status. */
+    private final class StatusSeries {
+        private final Supplier<PeerStatus> status;
+
+        StatusSeries(Supplier<PeerStatus> status) {
+            this.status = status;
+        }
+
+        void add(Metric metric, ToDoubleFunction<PeerStatus> value, Object... labels) {
+            PeerMeters.this.add(Series.of(metric, labels), () -> Reading.of(value.applyAsDouble(status.get())));
+        }
+
+        void addLane(Metric metric, Lane lane, ToDoubleFunction<LaneStatus> value) {
+            add(
+                    metric,
+                    now -> value.applyAsDouble(Objects.requireNonNull(now.lanes().get(lane))),
+                    local,
+                    peer,
+                    lane.label());
+        }
+
+        void addSnapshots(Metric inFlight, Direction direction) {
+            add(inFlight, now -> (double) snapshots(now, direction).count(), peer);
+            add(
+                    Metric.SNAPSHOT_RATE,
+                    now -> snapshots(now, direction)
+                            .mapToDouble(SnapshotProgress::bytesPerSecond)
+                            .sum(),
+                    local,
+                    peer,
+                    label(direction));
+            add(
+                    Metric.SNAPSHOT_REMAINING,
+                    now -> snapshots(now, direction)
+                            .flatMap(snapshot -> snapshot.remaining().stream())
+                            .mapToDouble(remaining -> remaining.toMillis() / 1e3)
+                            .max()
+                            .orElse(0),
+                    local,
+                    peer,
+                    label(direction));
+        }
+
+        private static Stream<SnapshotProgress> snapshots(PeerStatus status, Direction direction) {
+            return status.snapshots().stream()
+                    .filter(snapshot -> snapshot.outbound() == (direction == Direction.OUTBOUND));
+        }
+    }
+}

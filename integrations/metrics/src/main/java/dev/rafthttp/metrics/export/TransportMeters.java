@@ -1,0 +1,53 @@
+package dev.rafthttp.metrics.export;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
+
+/** Publishes the series of one transport while it has peers. Any thread. */
+final class TransportMeters implements TransportListener {
+    private final MemberId local;
+    private final SeriesTable table;
+    private final LongAdder toUnknown = new LongAdder();
+    private final Supplier<Reading> toUnknownSource = () -> Reading.of(toUnknown.doubleValue());
+
+    /** Guarded by this. */
+    private int peers;
+
+    TransportMeters(MemberId local, SeriesTable table) {
+        this.local = local;
+        this.table = table;
+    }
+
+    @Override
+    public PeerListener forPeer(MemberId id) {
+        return new PeerMeters(local, id, table, this::countPeers);
+    }
+
+    /** One series for all unknown members, so that their number does not matter. */
+    @Override
+    public PeerListener forUnknown(MemberId id) {
+        return new PeerListener() {
+            @Override
+            public void dropped(Lane lane, MessageType type, DropReason reason) {
+                toUnknown.increment();
+            }
+        };
+    }
+
+    private synchronized void countPeers(int change) {
+        Series series = Series.of(Metric.UNKNOWN_PEER_MESSAGES, local);
+        if (peers == 0) {
+            table.add(series, toUnknownSource);
+        }
+        peers += change;
+        if (peers == 0) {
+            table.remove(series, toUnknownSource);
+        }
+    }
+}
