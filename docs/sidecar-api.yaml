@@ -1924,14 +1924,12 @@ components:
           type: string
         node:
           type: object
-          required: [attached, waitingMessages, waitingBytes, backpressured, taken, inDoubt, rejected, dropped]
+          required: [attached, waitingMessages, backpressured, taken, inDoubt, rejected, dropped]
           additionalProperties: false
           properties:
             attached:
               type: boolean
             waitingMessages:
-              $ref: "#/components/schemas/Count"
-            waitingBytes:
               $ref: "#/components/schemas/Count"
             backpressured:
               $ref: "#/components/schemas/Count"

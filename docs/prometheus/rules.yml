@@ -232,6 +232,15 @@ groups:
           description: >-
             Sidecar {{ $labels.instance }} is applying backpressure to its peers because its node reads too slowly.
 
+      - alert: RafthttpNodeLosesMessages
+        expr: rate(rafthttp_node_rejected_messages_total[5m]) + rate(rafthttp_node_in_doubt_messages_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Messages are lost between sidecar and node.
+          description: "Sidecar {{ $labels.instance }} fails to deliver {{ $value | humanize }} messages per second."
+
       - alert: RafthttpSafetyViolated
         expr: rafthttp_safety_violations_total > 0
         labels:

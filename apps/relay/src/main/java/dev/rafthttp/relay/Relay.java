@@ -92,12 +92,7 @@ public final class Relay implements Service {
         MetricsApi metricsApi = new MetricsApi(
                 metrics,
                 traffic.raft(),
-                safety.metrics(RelayMetrics.of(
-                        membership,
-                        this::unrouted,
-                        traffic,
-                        proxies,
-                        options.limits().encoding())));
+                safety.metrics(RelayMetrics.of(membership, this::unrouted, traffic, proxies)));
         health = new Health(proxies::threads);
         RelayApi handler = new RelayApi(
                 options.topology(),

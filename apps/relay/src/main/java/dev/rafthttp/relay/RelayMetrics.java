@@ -1,7 +1,6 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
@@ -44,14 +43,9 @@ final class RelayMetrics {
             Membership membership,
             Supplier<List<Unrouted>> unrouted,
             Traffic traffic,
-            MemberProxies proxies,
-            PeerEncoding encoding) {
+            MemberProxies proxies) {
         RelayMetrics metrics = new RelayMetrics(membership, traffic);
         return List.of(
-                metrics.types(
-                        "rafthttp_relay_received_messages_total",
-                        "Messages that came from the sender, on streams and in posts",
-                        TypeCounts::in),
                 metrics.types(
                         "rafthttp_relay_sent_messages_total",
                         "Messages that were passed on to the receiver",
@@ -61,21 +55,11 @@ final class RelayMetrics {
                         "rafthttp_relay_in_doubt_messages_total",
                         "Messages that were passed on to a stream that broke before the receiver had them",
                         DirectionCounts::inDoubtSum),
-                metrics.directions(
-                        "rafthttp_relay_undecodable_posts_total",
-                        "Posts of the sender that were no message",
-                        DirectionCounts::undecodableSum),
-                metrics.directions(
-                        "rafthttp_relay_corrupt_streams_total",
-                        "Streams of the sender that were closed because their bytes were not frames",
-                        DirectionCounts::corruptSum),
                 Collectors.gauge(
                         "rafthttp_relay_unrouted_members",
                         "Members of the cluster whose messages cannot pass the relay until somebody acts",
                         () -> unrouted.get().size()),
-                Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)),
-                Collectors.refusedPeerRequests(() -> sum(proxies, MemberProxy::refusedRequests)),
-                Collectors.nativeBytes(encoding));
+                Collectors.refusedConnections(() -> sum(proxies, MemberProxy::refusedConnections)));
     }
 
     private static <K> Map<K, Long> sum(MemberProxies proxies, Function<MemberProxy, Map<K, Long>> counts) {

@@ -27,14 +27,13 @@ class RelayMetricsIT extends RelayFixture {
         counts().in(MessageType.MsgApp, 2);
         counts().out(MessageType.MsgApp, 1);
         counts().dropped(MessageType.MsgApp, "no_proxy");
-        relay.traffic().others().in(MessageType.MsgVote, 1);
+        relay.traffic().others().out(MessageType.MsgVote, 1);
 
         String metrics = metrics();
         assertThat(metrics)
                 .contains(
-                        "rafthttp_relay_received_messages_total{from=\"b\",to=\"a\",type=\"MsgApp\"} 2.0",
                         "rafthttp_relay_sent_messages_total{from=\"b\",to=\"a\",type=\"MsgApp\"} 1.0",
-                        "rafthttp_relay_received_messages_total{from=\"other\",to=\"other\",type=\"MsgVote\"} 1.0",
+                        "rafthttp_relay_sent_messages_total{from=\"other\",to=\"other\",type=\"MsgVote\"} 1.0",
                         "etcd_network_active_peers{Local=\"a\",Remote=\"b\"} 0.0",
                         "etcd_network_active_peers{Local=\"b\",Remote=\"a\"} 0.0");
 

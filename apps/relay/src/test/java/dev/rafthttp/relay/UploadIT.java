@@ -193,7 +193,6 @@ class UploadIT {
         awaitUnderWay(besideB, "to");
         awaitUnderWay(besideA, "from");
         assertThat(awaitEvent(besideB, "snapshot-transfer")).contains("\"from\":\"b\",\"to\":\"a\"");
-        assertThat(get(besideB, "/metrics")).containsPattern("rafthttp_snapshot_transferred_bytes\\{.*} [1-9]");
         assertThat(posted).isEmpty();
 
         running.remove(first);

@@ -34,7 +34,6 @@ import dev.rafthttp.sidecar.snapshots.ReceivedSnapshots;
 import dev.rafthttp.sidecar.snapshots.SnapshotEvents;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
 import dev.rafthttp.sidecar.snapshots.SourceDirectory;
-import dev.rafthttp.sidecar.status.NodeMetrics;
 import dev.rafthttp.sidecar.status.NodeStatus;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -139,31 +138,14 @@ public final class Sidecar implements Service {
                 new SourceDirectory(options.snapshotSourceDir()),
                 Math.max(1, options.limits().apiConnections() / 2));
         drain = new Drain(transport, inbox, link, snapshots);
-        MetricsApi metricsApi = new MetricsApi(
-                metrics,
-                raft,
-                safety.metrics(NodeMetrics.of(
-                        inbox,
-                        link,
-                        outgoing,
-                        options.limits().encoding(),
-                        transport::refusedConnections,
-                        transport::refusedRequests)));
+        NodeStatus status = new NodeStatus(transport, inbox, link, outgoing, raft, log, options.names());
+        MetricsApi metricsApi = new MetricsApi(metrics, raft, safety.metrics(status.metrics()));
         health = new Health(transport::threads);
         Handler handler = new NodeApi(
                 outgoing,
                 link,
                 new PeersApi(peers, options.dialect()),
-                new NodeStatus(
-                        transport,
-                        inbox,
-                        link,
-                        outgoing,
-                        raft,
-                        log,
-                        options.names(),
-                        transport::refusedConnections,
-                        transport::refusedRequests),
+                status,
                 events,
                 new SnapshotsApi(snapshots, snapshotStore, options.snapshotMaxAge()),
                 tap,

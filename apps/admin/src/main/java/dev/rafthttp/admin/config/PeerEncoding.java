@@ -11,9 +11,4 @@ import java.util.Optional;
  */
 public record PeerEncoding(Checksums checksums, Optional<Compression> compression) {
     public static final PeerEncoding DEFAULT = new PeerEncoding(Checksums.AUTO, Optional.empty());
-
-    /** The memory outside of the heap that compression holds now. */
-    public long nativeBytes() {
-        return compression.map(Compression::nativeBytes).orElse(0L);
-    }
 }

@@ -133,7 +133,7 @@ public final class ApiServer implements AutoCloseable {
         jetty.setErrorHandler(new JsonErrors());
         ConnectionQuota quota = new ConnectionQuota(connections, api);
         requests = new GracefulHandler(guards.apply(quota));
-        RefusalLog.addTo(jetty, quota);
+        RefusalLog.addTo(jetty);
         jetty.setHandler(requests);
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Connection;
@@ -27,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionQuota extends Handler.Wrapper implements Connection.Listener {
     private final RateLimitedLogger log = new RateLimitedLogger(ConnectionQuota.class);
     private final int max;
-    private final Map<String, Long> rejected = new ConcurrentHashMap<>();
 
     // Guarded by this. The keys are Jetty's HTTP connections, which exist from before the TLS handshake.
     private final Set<Connection> unauthenticated = new LinkedHashSet<>();
@@ -69,7 +67,6 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
         if (TokenGuard.isPublic(request) || admit(request)) {
             return super.handle(request, response, callback);
         }
-        rejected.merge("too_many", 1L, Long::sum);
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         RefusedBody.refuse(
                 request,
@@ -119,15 +116,9 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
         if (connection == null) {
             return;
         }
-        rejected.merge(reason, 1L, Long::sum);
         EndPoint socket = connection.getEndPoint();
         log.warn("closed the API connection from {}: {}", socket.getRemoteSocketAddress(), reason);
         // The socket itself: a TLS endpoint would first try to send its closing alert.
         (socket instanceof EndPoint.Wrapper tls ? tls.unwrap() : socket).close();
-    }
-
-    /** How many connections were closed or rejected, by reason. */
-    Map<String, Long> rejected() {
-        return Map.copyOf(rejected);
     }
 }

@@ -30,15 +30,11 @@ public final class RefusalLog {
     private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
     private final RateLimitedLogger others = new RateLimitedLogger(RefusalLog.class);
 
-    private final ConnectionQuota quota;
-
-    private RefusalLog(ConnectionQuota quota) {
-        this.quota = quota;
-    }
+    private RefusalLog() {}
 
     /** Gives a server such a log. To be called before the server starts. */
-    static void addTo(Server server, ConnectionQuota quota) {
-        server.setAttribute(RefusalLog.class.getName(), new RefusalLog(quota));
+    static void addTo(Server server) {
+        server.setAttribute(RefusalLog.class.getName(), new RefusalLog());
     }
 
     /** Counts and logs a refused request, if its server has such a log. */
@@ -61,12 +57,6 @@ public final class RefusalLog {
             log.counts.forEach((status, count) -> sums.put(status, count.sum()));
         }
         return sums;
-    }
-
-    /** How many connections the server of a request has closed because of its limits, by reason. */
-    public static Map<String, Long> connections(Request request) {
-        RefusalLog log = of(request);
-        return log == null ? Map.of() : log.quota.rejected();
     }
 
     private static @Nullable RefusalLog of(Request request) {

@@ -1,6 +1,5 @@
 package dev.rafthttp.admin.metrics;
 
-import dev.rafthttp.admin.config.PeerEncoding;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
@@ -48,14 +47,6 @@ public final class Collectors {
                 .build();
     }
 
-    /** The memory of compression. */
-    public static Collector nativeBytes(PeerEncoding encoding) {
-        return gauge(
-                "rafthttp_compression_native_bytes",
-                "The most memory outside of the heap that the open compressors and decompressors hold",
-                encoding::nativeBytes);
-    }
-
     /** The connections to peer ports that were closed because of limits. */
     public static Collector refusedConnections(Supplier<? extends Map<String, Long>> byReason) {
         return counter(
@@ -63,14 +54,5 @@ public final class Collectors {
                 "Connections of peers and unauthenticated clients that were closed because of a limit",
                 counts -> byReason.get().forEach((reason, connections) -> counts.add(connections, reason)),
                 "reason");
-    }
-
-    /** The requests to peer ports that were refused. */
-    public static Collector refusedPeerRequests(Supplier<? extends Map<Integer, Long>> byStatus) {
-        return counter(
-                "rafthttp_refused_peer_requests_total",
-                "Requests of peers and unauthenticated clients that were refused, by the status of the response",
-                counts -> byStatus.get().forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
-                "status");
     }
 }

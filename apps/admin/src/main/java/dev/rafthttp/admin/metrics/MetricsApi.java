@@ -30,9 +30,6 @@ public final class MetricsApi {
     /** By status, as the last request for metrics found them. Only a request knows its server, which counts them. */
     private volatile Map<Integer, Long> refused = Map.of();
 
-    /** The same for connections, by reason. */
-    private volatile Map<String, Long> closed = Map.of();
-
     /** The metrics of this process. They are made for the first request, so that they do not delay the start. */
     private static final class OfProcess {
         private static final PrometheusRegistry REGISTRY = new PrometheusRegistry();
@@ -57,11 +54,6 @@ public final class MetricsApi {
                 "Requests to the HTTP API that were refused, by the status of the response",
                 counts -> refused.forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
                 "status"));
-        registry.register(Collectors.counter(
-                "rafthttp_refused_api_connections_total",
-                "Connections to the HTTP API that were closed because of a limit",
-                counts -> closed.forEach((reason, connections) -> counts.add(connections, reason)),
-                "reason"));
     }
 
     /** Handles a request. */
@@ -70,7 +62,6 @@ public final class MetricsApi {
             return;
         }
         refused = RefusalLog.counts(request);
-        closed = RefusalLog.connections(request);
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         writer.write(text, registry.scrape());
         writer.write(text, OfProcess.REGISTRY.scrape());

@@ -18,9 +18,6 @@ import java.util.function.Function;
 /** Tells Prometheus what a {@link RaftObserver} knows, from one look at all groups per scrape. What is not known has no series. */
 public final class RaftMetrics implements MultiCollector {
 
-    private static final String COMMIT = "rafthttp_raft_commit_index";
-    private static final String LAG = "rafthttp_raft_follower_lag_entries";
-
     private static final String MEMBER = "member";
 
     private final RaftObserver observer;
@@ -35,7 +32,7 @@ public final class RaftMetrics implements MultiCollector {
         ObservedGroup.View single = totals.single();
         return MetricSnapshots.of(
                 gauge("rafthttp_raft_term", "The term of group 0", positive(single.term())),
-                gauge(COMMIT, "The commit index of group 0", positive(single.commit())),
+                gauge("rafthttp_raft_commit_index", "The commit index of group 0", positive(single.commit())),
                 gauge(
                         "rafthttp_raft_tolerated_failures",
                         "How many more voters of group 0 may fail; negative if there is no quorum",
@@ -47,11 +44,7 @@ public final class RaftMetrics implements MultiCollector {
                         state -> Labels.of("state", state.label())),
                 byMember("rafthttp_raft_leaders", "Groups that the member leads", totals.leaders()),
                 byMember(
-                        "rafthttp_raft_follower_match_index",
-                        "The last entry of group 0 that the follower has confirmed",
-                        highest(single.followers(), Follower::match)),
-                byMember(
-                        LAG,
+                        "rafthttp_raft_follower_lag_entries",
                         "Committed entries that the follower has not confirmed; the most of any group",
                         highest(totals.followers(), Follower::lagEntries)),
                 byMember(

@@ -31,7 +31,6 @@ class RaftMetricsTest extends ObserverFixture {
                         "rafthttp_raft_term 2.0",
                         "rafthttp_raft_elections_total 1.0",
                         "rafthttp_raft_leaders{member=\"a\"} 2.0",
-                        "rafthttp_raft_follower_match_index{member=\"c\"} 5.0",
                         "rafthttp_raft_follower_lag_entries{member=\"c\"} 3.0",
                         "rafthttp_raft_follower_lag_seconds{member=\"c\"} 0.5");
     }

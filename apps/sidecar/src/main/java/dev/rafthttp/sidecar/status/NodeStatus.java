@@ -3,35 +3,34 @@ package dev.rafthttp.sidecar.status;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.PeerDocument;
+import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
+import dev.rafthttp.transport.JettyRaftTransport;
+import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
-/** Collects the status of all parts of a sidecar for {@code GET /v1/status}. Any thread. */
+/** Collects the status of all parts of a sidecar for {@code GET /v1/status} and {@code /metrics}. Any thread. */
 public final class NodeStatus {
-    private final RaftTransport transport;
+    private final JettyRaftTransport transport;
     private final NodeInbox inbox;
     private final NodeLink link;
     private final Outgoing outgoing;
     private final RaftObserver raft;
     private final EventLog events;
     private final MemberNames names;
-    private final Supplier<? extends Map<String, Long>> refusedConnections;
-    private final Supplier<? extends Map<Integer, Long>> refusedPeerRequests;
 
     /**
      * The document.
@@ -58,7 +57,6 @@ public final class NodeStatus {
     record Node(
             boolean attached,
             int waitingMessages,
-            long waitingBytes,
             int backpressured,
             long taken,
             long inDoubt,
@@ -68,21 +66,15 @@ public final class NodeStatus {
     /**
      * @param events the events of this run
      * @param names the names of members
-     * @param refusedConnections asked each time
-     * @param refusedPeerRequests asked each time
      */
     public NodeStatus(
-            RaftTransport transport,
+            JettyRaftTransport transport,
             NodeInbox inbox,
             NodeLink link,
             Outgoing outgoing,
             RaftObserver raft,
             EventLog events,
-            MemberNames names,
-            Supplier<? extends Map<String, Long>> refusedConnections,
-            Supplier<? extends Map<Integer, Long>> refusedPeerRequests) {
-        this.refusedConnections = refusedConnections;
-        this.refusedPeerRequests = refusedPeerRequests;
+            MemberNames names) {
         this.outgoing = outgoing;
         this.transport = transport;
         this.inbox = inbox;
@@ -116,11 +108,48 @@ public final class NodeStatus {
                 observed,
                 node,
                 refused,
-                refusedConnections.get(),
-                refusedPeerRequests.get(),
+                transport.refusedConnections(),
+                transport.refusedRequests(),
                 status.peers().stream()
                         .map(peer -> PeerDocument.of(peer, names.find(peer.id())))
                         .toList());
+    }
+
+    /** The same numbers for Prometheus. */
+    public List<Collector> metrics() {
+        return List.of(
+                Collectors.gauge(
+                        "rafthttp_node_attached",
+                        "1 while a node is attached, otherwise 0",
+                        () -> link.isAttached() ? 1 : 0),
+                Collectors.gauge(
+                        "rafthttp_node_waiting_messages",
+                        "Received messages that wait for the node",
+                        () -> inbox.status().messages()),
+                Collectors.gauge(
+                        "rafthttp_node_backpressured_messages",
+                        "Messages under backpressure, whose streams and posts are not read meanwhile",
+                        () -> inbox.status().backpressured()),
+                Collectors.counter(
+                        "rafthttp_node_taken_messages_total",
+                        "Messages that were handed over to the node",
+                        () -> inbox.status().taken()),
+                Collectors.counter(
+                        "rafthttp_node_in_doubt_messages_total",
+                        "Messages that were being written when the connection of the reader was lost",
+                        () -> inbox.status().inDoubt()),
+                Collectors.counter(
+                        "rafthttp_node_rejected_messages_total",
+                        "Messages dropped because their post to the node failed",
+                        () -> inbox.status().rejected()),
+                Collectors.counter(
+                        "rafthttp_node_dropped_messages_total",
+                        "Messages of the node that were not sent, because they break a rule or are to no peer",
+                        counter -> outgoing.unsent()
+                                .counts()
+                                .forEach((reason, messages) -> counter.add(messages, reason.label())),
+                        "reason"),
+                Collectors.refusedConnections(transport::refusedConnections));
     }
 
     private Node node() {
@@ -128,7 +157,6 @@ public final class NodeStatus {
         return new Node(
                 link.isAttached(),
                 waiting.messages(),
-                waiting.bytes(),
                 waiting.backpressured(),
                 waiting.taken(),
                 waiting.inDoubt(),
