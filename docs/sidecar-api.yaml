@@ -8,8 +8,7 @@ info:
     IDs are hexadecimal without leading zeroes. Only within messages they are decimal strings, like all 64-bit numbers there:
     a message in JSON is protobuf's mapping of `raftpb.Message`.
 
-    A request that a web page of another site makes a browser send gets status 403, and so does, without a token, a request
-    whose `Host` is not loopback.
+    Every path that has GET also has HEAD.
 servers:
   - url: http://127.0.0.1:2381
   - url: https://127.0.0.1:2381
@@ -35,8 +34,7 @@ paths:
         required: false
         content:
           application/octet-stream:
-            schema:
-              $ref: "#/components/schemas/Frames"
+            schema: {$ref: "#/components/schemas/Frames"}
           application/json:
             schema:
               allOf:
@@ -47,22 +45,12 @@ paths:
           description: The whole body was read. Every message was accepted or dropped.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Account"
-        "400":
-          $ref: "#/components/responses/RefusedMessages"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "413":
-          $ref: "#/components/responses/RefusedMessages"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "415":
-          $ref: "#/components/responses/RefusedMessages"
-        "503":
-          $ref: "#/components/responses/RefusedMessages"
+              schema: {$ref: "#/components/schemas/Account"}
+        "400": {$ref: "#/components/responses/RefusedMessages"}
+        "413": {$ref: "#/components/responses/RefusedMessages"}
+        "415": {$ref: "#/components/responses/RefusedMessages"}
+        "503": {$ref: "#/components/responses/RefusedMessages"}
+        default: {$ref: "#/components/responses/Rejected"}
     get:
       operationId: readMessages
       summary: Read received messages, for as long as the connection lasts.
@@ -74,37 +62,12 @@ paths:
           description: Messages as they arrive, as frames or, with `Accept` of JSON, as objects, one per line.
           content:
             application/octet-stream:
-              schema:
-                $ref: "#/components/schemas/Frames"
+              schema: {$ref: "#/components/schemas/Frames"}
             application/json:
-              schema:
-                $ref: "#/components/schemas/Message"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "406":
-          $ref: "#/components/responses/Error"
-        "409":
-          $ref: "#/components/responses/Error"
-    head:
-      operationId: headMessages
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
-        "406":
-          $ref: "#/components/responses/NoBody"
-        "409":
-          $ref: "#/components/responses/NoBody"
+              schema: {$ref: "#/components/schemas/Message"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/events:
     get:
       operationId: readEvents
@@ -130,66 +93,23 @@ paths:
                 required: [id, event, data]
                 additionalProperties: false
                 properties:
-                  id:
-                    $ref: "#/components/schemas/EventId"
+                  id: {$ref: "#/components/schemas/EventId"}
                   event:
                     type: string
                   data:
                     type: string
                     contentMediaType: application/json
-                    contentSchema:
-                      $ref: "#/components/schemas/Event"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "503":
-          $ref: "#/components/responses/Error"
-    head:
-      operationId: headEvents
-      summary: The response of GET, without the body.
-      parameters:
-        - $ref: "#/components/parameters/LastEventId"
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "400":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+                    contentSchema: {$ref: "#/components/schemas/Event"}
+        "400": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/peers:
     get:
       operationId: listPeers
       summary: List the peers, and the members that have been removed.
       responses:
-        "200":
-          $ref: "#/components/responses/Peers"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headPeers
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/Peers"}
+        default: {$ref: "#/components/responses/Rejected"}
     put:
       operationId: setPeers
       summary: Set all peers and all removed members at once.
@@ -200,66 +120,29 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              $ref: "#/components/schemas/PeerSet"
+            schema: {$ref: "#/components/schemas/PeerSet"}
       responses:
-        "200":
-          $ref: "#/components/responses/Peers"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "409":
-          $ref: "#/components/responses/ImpossiblePeer"
-        "413":
-          $ref: "#/components/responses/Error"
-        "415":
-          $ref: "#/components/responses/Error"
-        "500":
-          $ref: "#/components/responses/Error"
+        "200": {$ref: "#/components/responses/Peers"}
+        "400": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/ImpossiblePeer"}
+        "413": {$ref: "#/components/responses/Error"}
+        "415": {$ref: "#/components/responses/Error"}
+        "500": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/peers/{id}:
     parameters:
       - name: id
         in: path
         required: true
-        schema:
-          $ref: "#/components/schemas/Id"
+        schema: {$ref: "#/components/schemas/Id"}
     get:
       operationId: getPeer
       summary: Get one peer.
       responses:
-        "200":
-          $ref: "#/components/responses/Peer"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "404":
-          $ref: "#/components/responses/Error"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headPeer
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "400":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "404":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/Peer"}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
     put:
       operationId: putPeer
       summary: Add a peer, or change its URLs and dialect.
@@ -267,45 +150,25 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              $ref: "#/components/schemas/PeerSettings"
+            schema: {$ref: "#/components/schemas/PeerSettings"}
       responses:
-        "200":
-          $ref: "#/components/responses/Peer"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "409":
-          $ref: "#/components/responses/ImpossiblePeer"
-        "413":
-          $ref: "#/components/responses/Error"
-        "415":
-          $ref: "#/components/responses/Error"
-        "500":
-          $ref: "#/components/responses/Error"
+        "200": {$ref: "#/components/responses/Peer"}
+        "400": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/ImpossiblePeer"}
+        "413": {$ref: "#/components/responses/Error"}
+        "415": {$ref: "#/components/responses/Error"}
+        "500": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: removePeer
       summary: Remove a member, whether or not it is a peer. It is refused from then on.
       responses:
         "204":
           description: The member is removed now, or was removed before.
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "409":
-          $ref: "#/components/responses/ImpossiblePeer"
-        "500":
-          $ref: "#/components/responses/Error"
+        "400": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/ImpossiblePeer"}
+        "500": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/snapshots:
     get:
       operationId: listSnapshots
@@ -315,26 +178,8 @@ paths:
           description: The data that came from peers, and that the node has not deleted.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/StoredSnapshots"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headSnapshots
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+              schema: {$ref: "#/components/schemas/StoredSnapshots"}
+        default: {$ref: "#/components/responses/Rejected"}
     post:
       operationId: sendSnapshot
       summary: Send a snapshot with its data to a peer.
@@ -356,33 +201,21 @@ paths:
         required: true
         content:
           application/octet-stream:
-            schema:
-              $ref: "#/components/schemas/Frames"
+            schema: {$ref: "#/components/schemas/Frames"}
       responses:
         "202":
           description: The whole body has been read. An event reports whether the peer took the snapshot.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/SnapshotId"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
+              schema: {$ref: "#/components/schemas/SnapshotId"}
+        "400": {$ref: "#/components/responses/Error"}
         "404":
           description: The message is addressed to a member that is not a peer.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Error"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "413":
-          $ref: "#/components/responses/Error"
-        "415":
-          $ref: "#/components/responses/Error"
+              schema: {$ref: "#/components/schemas/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "415": {$ref: "#/components/responses/Error"}
         "502":
           description: The peer cannot be reached, or refused the snapshot. The rest of the body was not read.
           content:
@@ -409,20 +242,12 @@ paths:
                 minimum: 0
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Error"
+              schema: {$ref: "#/components/schemas/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/snapshots/{term}-{index}:
     parameters:
-      - name: term
-        in: path
-        required: true
-        schema:
-          $ref: "#/components/schemas/Decimal"
-      - name: index
-        in: path
-        required: true
-        schema:
-          $ref: "#/components/schemas/Decimal"
+      - $ref: "#/components/parameters/Term"
+      - $ref: "#/components/parameters/Index"
     get:
       operationId: getSnapshotData
       summary: Get the snapshot data of a received MsgSnap, by the term and index in its metadata.
@@ -431,194 +256,61 @@ paths:
         one. The `ETag` is strong, for `If-Range`. A request for several ranges gets the whole.
       parameters:
         - $ref: "#/components/parameters/Range"
-        - name: If-Range
-          in: header
-          description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
-          schema:
-            type: string
+        - $ref: "#/components/parameters/IfRange"
       responses:
-        "200":
-          $ref: "#/components/responses/SnapshotData"
-        "206":
-          $ref: "#/components/responses/Range"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "404":
-          $ref: "#/components/responses/Error"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "416":
-          description: The range is outside of the snapshot data.
-          headers:
-            Content-Range:
-              required: true
-              schema:
-                type: string
-                examples: ["bytes */100000"]
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Error"
-    head:
-      operationId: headSnapshotData
-      summary: The response of GET, without the body.
-      parameters:
-        - $ref: "#/components/parameters/Range"
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "206":
-          $ref: "#/components/responses/NoBody"
-        "400":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "404":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
-        "416":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/SnapshotData"}
+        "206": {$ref: "#/components/responses/Range"}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "416": {$ref: "#/components/responses/RangeNotSatisfiable"}
+        default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: deleteSnapshotData
       summary: Delete snapshot data. Data that arrived several times must be deleted as often.
       responses:
         "204":
           description: The snapshot data is deleted.
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "404":
-          $ref: "#/components/responses/Error"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/snapshots/{group}-{term}-{index}:
     parameters:
       - name: group
         in: path
         required: true
-        schema:
-          $ref: "#/components/schemas/Group"
-      - name: term
-        in: path
-        required: true
-        schema:
-          $ref: "#/components/schemas/Decimal"
-      - name: index
-        in: path
-        required: true
-        schema:
-          $ref: "#/components/schemas/Decimal"
+        schema: {$ref: "#/components/schemas/Group"}
+      - $ref: "#/components/parameters/Term"
+      - $ref: "#/components/parameters/Index"
     get:
       operationId: getGroupSnapshotData
       summary: Get the snapshot data of a MsgSnap that was received in a group, by the term and index in its metadata.
       description: As for a snapshot of no group.
       parameters:
         - $ref: "#/components/parameters/Range"
-        - name: If-Range
-          in: header
-          description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
-          schema:
-            type: string
+        - $ref: "#/components/parameters/IfRange"
       responses:
-        "200":
-          $ref: "#/components/responses/SnapshotData"
-        "206":
-          $ref: "#/components/responses/Range"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "404":
-          $ref: "#/components/responses/Error"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "416":
-          description: The range is outside of the snapshot data.
-          headers:
-            Content-Range:
-              required: true
-              schema:
-                type: string
-                examples: ["bytes */100000"]
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Error"
-    head:
-      operationId: headGroupSnapshotData
-      summary: The response of GET, without the body.
-      parameters:
-        - $ref: "#/components/parameters/Range"
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "206":
-          $ref: "#/components/responses/NoBody"
-        "400":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "404":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
-        "416":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/SnapshotData"}
+        "206": {$ref: "#/components/responses/Range"}
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "416": {$ref: "#/components/responses/RangeNotSatisfiable"}
+        default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: deleteGroupSnapshotData
       summary: Delete the snapshot data of a group. Data that arrived several times must be deleted as often.
       responses:
         "204":
           description: The snapshot data is deleted.
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "404":
-          $ref: "#/components/responses/Error"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
+        "400": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/snapshot-rate:
     get:
       operationId: snapshotRate
       summary: The limit for all snapshots that are sent.
       responses:
-        "200":
-          $ref: "#/components/responses/SnapshotRate"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headSnapshotRate
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/SnapshotRate"}
+        default: {$ref: "#/components/responses/Rejected"}
     put:
       operationId: setSnapshotRate
       summary: Change the limit, also for snapshots under way, until the next start.
@@ -626,42 +318,28 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              $ref: "#/components/schemas/SnapshotRate"
+            schema: {$ref: "#/components/schemas/SnapshotRate"}
       responses:
-        "200":
-          $ref: "#/components/responses/SnapshotRate"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "413":
-          $ref: "#/components/responses/Error"
-        "415":
-          $ref: "#/components/responses/Error"
+        "200": {$ref: "#/components/responses/SnapshotRate"}
+        "400": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "415": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/tap:
     parameters:
       - name: from
         in: query
-        schema:
-          $ref: "#/components/schemas/Id"
+        schema: {$ref: "#/components/schemas/Id"}
       - name: to
         in: query
-        schema:
-          $ref: "#/components/schemas/Id"
+        schema: {$ref: "#/components/schemas/Id"}
       - name: group
         in: query
         description: 0 for the messages of no group.
-        schema:
-          $ref: "#/components/schemas/Decimal"
+        schema: {$ref: "#/components/schemas/Uint64"}
       - name: type
         in: query
-        schema:
-          $ref: "#/components/schemas/MessageType"
+        schema: {$ref: "#/components/schemas/MessageType"}
     get:
       operationId: tap
       summary: Watch every message that is sent or received, one per line.
@@ -675,62 +353,20 @@ paths:
               schema:
                 type: string
             application/json:
-              schema:
-                $ref: "#/components/schemas/TapLine"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "406":
-          $ref: "#/components/responses/Error"
-        "503":
-          $ref: "#/components/responses/Error"
-    head:
-      operationId: headTap
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "400":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
-        "406":
-          $ref: "#/components/responses/NoBody"
+              schema: {$ref: "#/components/schemas/TapLine"}
+        "400": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "503": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/faults:
     get:
       operationId: faults
       summary: The rules for faults, and what they have done.
       description: docs/guides/testing-with-faults.md explains the rules. The sidecar must be started with `--enable-faults`.
       responses:
-        "200":
-          $ref: "#/components/responses/Faults"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/NotEnabled"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headFaults
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/Faults"}
+        "403": {$ref: "#/components/responses/NotEnabled"}
+        default: {$ref: "#/components/responses/Rejected"}
     put:
       operationId: setFaults
       summary: Replace all rules for faults.
@@ -738,35 +374,22 @@ paths:
         required: true
         content:
           application/json:
-            schema:
-              $ref: "#/components/schemas/FaultPlan"
+            schema: {$ref: "#/components/schemas/FaultPlan"}
       responses:
-        "200":
-          $ref: "#/components/responses/Faults"
-        "400":
-          $ref: "#/components/responses/Error"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/NotEnabled"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "413":
-          $ref: "#/components/responses/Error"
-        "415":
-          $ref: "#/components/responses/Error"
+        "200": {$ref: "#/components/responses/Faults"}
+        "400": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/NotEnabled"}
+        "413": {$ref: "#/components/responses/Error"}
+        "415": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: endFaults
       summary: Remove all rules for faults. Messages that are delayed already still arrive later.
       responses:
         "204":
           description: There are no rules.
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/NotEnabled"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
+        "403": {$ref: "#/components/responses/NotEnabled"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/safety:
     get:
       operationId: safety
@@ -777,38 +400,17 @@ paths:
           description: What was found so far.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/SafetyReport"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/NotEnabled"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headSafety
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+              schema: {$ref: "#/components/schemas/SafetyReport"}
+        "403": {$ref: "#/components/responses/NotEnabled"}
+        default: {$ref: "#/components/responses/Rejected"}
     delete:
       operationId: forgetSafety
       summary: Forget all messages and violations, because the members begin anew under the same IDs.
       responses:
         "204":
           description: Everything is forgotten.
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/NotEnabled"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
+        "403": {$ref: "#/components/responses/NotEnabled"}
+        default: {$ref: "#/components/responses/Rejected"}
   /v1/status:
     get:
       operationId: status
@@ -818,26 +420,8 @@ paths:
           description: The current state.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Status"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headStatus
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+              schema: {$ref: "#/components/schemas/Status"}
+        default: {$ref: "#/components/responses/Rejected"}
   /version:
     get:
       operationId: version
@@ -847,26 +431,8 @@ paths:
           description: The versions.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Version"
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headVersion
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+              schema: {$ref: "#/components/schemas/Version"}
+        default: {$ref: "#/components/responses/Rejected"}
   /metrics:
     get:
       operationId: metrics
@@ -878,24 +444,7 @@ paths:
             text/plain:
               schema:
                 type: string
-        "401":
-          $ref: "#/components/responses/Unauthorized"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headMetrics
-      summary: The response of GET, without the body.
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "401":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+        default: {$ref: "#/components/responses/Rejected"}
   /:
     get:
       operationId: dashboard
@@ -915,75 +464,25 @@ paths:
             text/html:
               schema:
                 type: string
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-    head:
-      operationId: headDashboard
-      summary: The response of GET, without the body.
-      security: []
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
+        default: {$ref: "#/components/responses/Rejected"}
   /healthz:
     get:
       operationId: health
       summary: Whether the sidecar is alive, and no thread of its transport is stuck.
       security: []
       responses:
-        "200":
-          $ref: "#/components/responses/Ok"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "503":
-          $ref: "#/components/responses/Error"
-    head:
-      operationId: headHealth
-      summary: The response of GET, without the body.
-      security: []
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
-        "503":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/Ok"}
+        "503": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
   /readyz:
     get:
       operationId: readiness
       summary: Whether a node is attached.
       security: []
       responses:
-        "200":
-          $ref: "#/components/responses/Ok"
-        "403":
-          $ref: "#/components/responses/Forbidden"
-        "405":
-          $ref: "#/components/responses/NotAllowed"
-        "503":
-          $ref: "#/components/responses/Error"
-    head:
-      operationId: headReadiness
-      summary: The response of GET, without the body.
-      security: []
-      responses:
-        "200":
-          $ref: "#/components/responses/NoBody"
-        "403":
-          $ref: "#/components/responses/NoBody"
-        "405":
-          $ref: "#/components/responses/NoBody"
-        "503":
-          $ref: "#/components/responses/NoBody"
+        "200": {$ref: "#/components/responses/Ok"}
+        "503": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
 components:
   securitySchemes:
     token:
@@ -991,14 +490,29 @@ components:
       scheme: bearer
       description: Needed if the sidecar was started with `--node-token-file`.
   parameters:
+    Index:
+      name: index
+      in: path
+      required: true
+      schema: {$ref: "#/components/schemas/Uint64"}
+    Term:
+      name: term
+      in: path
+      required: true
+      schema: {$ref: "#/components/schemas/Uint64"}
+    IfRange:
+      name: If-Range
+      in: header
+      description: Respond with the range only if the snapshot data has this `ETag`, otherwise with the whole.
+      schema:
+        type: string
     LastEventId:
       name: Last-Event-ID
       in: header
       description: |
         The last event that the node has seen. Without it, the response has only new events. If it is from another run, the response
         has all events of this run that are kept, and `run` names the other run as `previousRun`.
-      schema:
-        $ref: "#/components/schemas/EventId"
+      schema: {$ref: "#/components/schemas/EventId"}
     Range:
       name: Range
       in: header
@@ -1006,21 +520,27 @@ components:
         type: string
         examples: [bytes=0-1048575]
   responses:
-    NoBody:
-      description: The status, without a body.
-    NotAllowed:
-      description: The path does not have this method.
+    RangeNotSatisfiable:
+      description: The range is outside of the snapshot data.
       headers:
-        Allow:
-          description: The methods of the path.
+        Content-Range:
           required: true
           schema:
             type: string
-            examples: ["GET, HEAD"]
+            examples: ["bytes */100000"]
       content:
         application/json:
-          schema:
-            $ref: "#/components/schemas/Error"
+          schema: {$ref: "#/components/schemas/Error"}
+    NoBody:
+      description: The status, without a body.
+    Rejected:
+      description: |
+        What any request can get. 401, with `WWW-Authenticate`: the token is missing or wrong. 403: a web page of
+        another site caused the request or, without a token, its `Host` is not loopback. 405, with `Allow`: the path
+        does not have this method.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Error"}
     Ok:
       description: Yes.
       content:
@@ -1036,37 +556,17 @@ components:
       description: The request cannot be carried out. The error names the wrong value and what is expected.
       content:
         application/json:
-          schema:
-            $ref: "#/components/schemas/Error"
+          schema: {$ref: "#/components/schemas/Error"}
     ImpossiblePeer:
       description: The member is the sidecar's own, has been removed (which is for good), or would be both a peer and removed.
       content:
         application/json:
-          schema:
-            $ref: "#/components/schemas/Error"
-    Unauthorized:
-      description: The token is missing or wrong.
-      headers:
-        WWW-Authenticate:
-          required: true
-          schema:
-            const: Bearer
-      content:
-        application/json:
-          schema:
-            $ref: "#/components/schemas/Error"
-    Forbidden:
-      description: A web page made a browser send the request or, without a token, its `Host` is not loopback.
-      content:
-        application/json:
-          schema:
-            $ref: "#/components/schemas/Error"
+          schema: {$ref: "#/components/schemas/Error"}
     NotEnabled:
-      description: The sidecar was started without the option that the error names, or the request is `Forbidden`.
+      description: The sidecar was started without the option that the error names, or the request is `Rejected`.
       content:
         application/json:
-          schema:
-            $ref: "#/components/schemas/Error"
+          schema: {$ref: "#/components/schemas/Error"}
     Faults:
       description: The seed, and the rules with what they have done.
       content:
@@ -1076,12 +576,10 @@ components:
             required: [seed, rules]
             additionalProperties: false
             properties:
-              seed:
-                $ref: "#/components/schemas/Seed"
+              seed: {$ref: "#/components/schemas/Seed"}
               rules:
                 type: array
-                items:
-                  $ref: "#/components/schemas/ActiveFaultRule"
+                items: {$ref: "#/components/schemas/ActiveFaultRule"}
     RefusedMessages:
       description: The body is wrong from some offset on. The messages before that offset were sent, and are counted.
       content:
@@ -1093,18 +591,14 @@ components:
             properties:
               error:
                 type: string
-              accepted:
-                $ref: "#/components/schemas/Count"
-              dropped:
-                $ref: "#/components/schemas/Count"
-              reasons:
-                $ref: "#/components/schemas/DropReasons"
+              accepted: {$ref: "#/components/schemas/Count"}
+              dropped: {$ref: "#/components/schemas/Count"}
+              reasons: {$ref: "#/components/schemas/DropReasons"}
     Peer:
       description: The peer's configuration.
       content:
         application/json:
-          schema:
-            $ref: "#/components/schemas/Peer"
+          schema: {$ref: "#/components/schemas/Peer"}
     Peers:
       description: All peers, and all members that have been removed, by ID.
       content:
@@ -1116,18 +610,13 @@ components:
             properties:
               peers:
                 type: array
-                items:
-                  $ref: "#/components/schemas/Peer"
-              removed:
-                type: array
-                items:
-                  $ref: "#/components/schemas/Id"
+                items: {$ref: "#/components/schemas/Peer"}
+              removed: {$ref: "#/components/schemas/Ids"}
     SnapshotRate:
       description: The present limit.
       content:
         application/json:
-          schema:
-            $ref: "#/components/schemas/SnapshotRate"
+          schema: {$ref: "#/components/schemas/SnapshotRate"}
     SnapshotData:
       description: The snapshot data.
       content:
@@ -1165,11 +654,6 @@ components:
       description: Lowercase hexadecimal without leading zeroes, and not 0.
       pattern: "^[1-9a-f][0-9a-f]{0,15}$"
       examples: [8e9e05c52164694d]
-    Decimal:
-      description: Decimal without leading zeroes, below 2^64.
-      type: string
-      format: uint64
-      pattern: "^(0|[1-9][0-9]{0,19})$"
     Group:
       description: One of many Raft groups, decimal and below 2^64. As a field, it is absent for what belongs to no group.
       type: string
@@ -1178,11 +662,16 @@ components:
     Count:
       type: integer
       minimum: 0
-    Retries:
-      description: How often a snapshot transfer was retried, by reason, as in the status.
+    Counts:
+      description: Counts by key, such as a reason or a status code.
       type: object
-      additionalProperties:
-        $ref: "#/components/schemas/Count"
+      additionalProperties: {$ref: "#/components/schemas/Count"}
+    Ids:
+      type: array
+      items: {$ref: "#/components/schemas/Id"}
+    NonNegative:
+      type: number
+      minimum: 0
     Frames:
       description: |
         Frames. Each is a big-endian u64 length, and that many bytes of raftpb.Message. In a group there is a header before the
@@ -1207,40 +696,28 @@ components:
           anyOf:
             - $ref: "#/components/schemas/MessageType"
             - $ref: "#/components/schemas/Number"
-        to:
-          $ref: "#/components/schemas/Uint64"
-        from:
-          $ref: "#/components/schemas/Uint64"
-        term:
-          $ref: "#/components/schemas/Uint64"
-        logTerm:
-          $ref: "#/components/schemas/Uint64"
-        index:
-          $ref: "#/components/schemas/Uint64"
+        to: {$ref: "#/components/schemas/Uint64"}
+        from: {$ref: "#/components/schemas/Uint64"}
+        term: {$ref: "#/components/schemas/Uint64"}
+        logTerm: {$ref: "#/components/schemas/Uint64"}
+        index: {$ref: "#/components/schemas/Uint64"}
         entries:
           type: array
-          items:
-            $ref: "#/components/schemas/Entry"
-        commit:
-          $ref: "#/components/schemas/Uint64"
-        snapshot:
-          $ref: "#/components/schemas/Snapshot"
+          items: {$ref: "#/components/schemas/Entry"}
+        commit: {$ref: "#/components/schemas/Uint64"}
+        snapshot: {$ref: "#/components/schemas/Snapshot"}
         reject:
           type: boolean
-        rejectHint:
-          $ref: "#/components/schemas/Uint64"
-        context:
-          $ref: "#/components/schemas/Bytes"
-        vote:
-          $ref: "#/components/schemas/Uint64"
+        rejectHint: {$ref: "#/components/schemas/Uint64"}
+        context: {$ref: "#/components/schemas/Bytes"}
+        vote: {$ref: "#/components/schemas/Uint64"}
         responses:
           type: array
           items:
             $ref: "#/components/schemas/Message"
             not:
               anyOf: [{required: [group]}, {required: [member]}]
-        unknownFields:
-          $ref: "#/components/schemas/UnknownFields"
+        unknownFields: {$ref: "#/components/schemas/UnknownFields"}
     MessageType:
       type: string
       enum:
@@ -1285,59 +762,43 @@ components:
           anyOf:
             - $ref: "#/components/schemas/EntryType"
             - $ref: "#/components/schemas/Number"
-        Term:
-          $ref: "#/components/schemas/Uint64"
-        Index:
-          $ref: "#/components/schemas/Uint64"
-        Data:
-          $ref: "#/components/schemas/Bytes"
-        unknownFields:
-          $ref: "#/components/schemas/UnknownFields"
+        Term: {$ref: "#/components/schemas/Uint64"}
+        Index: {$ref: "#/components/schemas/Uint64"}
+        Data: {$ref: "#/components/schemas/Bytes"}
+        unknownFields: {$ref: "#/components/schemas/UnknownFields"}
     Snapshot:
       type: object
       additionalProperties: false
       properties:
-        data:
-          $ref: "#/components/schemas/Bytes"
+        data: {$ref: "#/components/schemas/Bytes"}
         metadata:
           type: object
           additionalProperties: false
           properties:
-            conf_state:
-              $ref: "#/components/schemas/ConfState"
-            index:
-              $ref: "#/components/schemas/Uint64"
-            term:
-              $ref: "#/components/schemas/Uint64"
-            unknownFields:
-              $ref: "#/components/schemas/UnknownFields"
-        unknownFields:
-          $ref: "#/components/schemas/UnknownFields"
+            conf_state: {$ref: "#/components/schemas/ConfState"}
+            index: {$ref: "#/components/schemas/Uint64"}
+            term: {$ref: "#/components/schemas/Uint64"}
+            unknownFields: {$ref: "#/components/schemas/UnknownFields"}
+        unknownFields: {$ref: "#/components/schemas/UnknownFields"}
     ConfState:
       type: object
       additionalProperties: false
       properties:
-        voters:
-          $ref: "#/components/schemas/Uint64s"
-        learners:
-          $ref: "#/components/schemas/Uint64s"
-        voters_outgoing:
-          $ref: "#/components/schemas/Uint64s"
-        learners_next:
-          $ref: "#/components/schemas/Uint64s"
+        voters: {$ref: "#/components/schemas/Uint64s"}
+        learners: {$ref: "#/components/schemas/Uint64s"}
+        voters_outgoing: {$ref: "#/components/schemas/Uint64s"}
+        learners_next: {$ref: "#/components/schemas/Uint64s"}
         auto_leave:
           type: boolean
-        unknownFields:
-          $ref: "#/components/schemas/UnknownFields"
+        unknownFields: {$ref: "#/components/schemas/UnknownFields"}
     Uint64:
-      description: Below 2^64. The sidecar writes a string, and also reads a number.
+      description: Decimal without leading zeroes, below 2^64. In a message, the sidecar also reads a number.
       type: string
       format: uint64
       pattern: "^(0|[1-9][0-9]{0,19})$"
     Uint64s:
       type: array
-      items:
-        $ref: "#/components/schemas/Uint64"
+      items: {$ref: "#/components/schemas/Uint64"}
     Bytes:
       type: string
       format: byte
@@ -1352,12 +813,9 @@ components:
       required: [accepted, dropped]
       additionalProperties: false
       properties:
-        accepted:
-          $ref: "#/components/schemas/Count"
-        dropped:
-          $ref: "#/components/schemas/Count"
-        reasons:
-          $ref: "#/components/schemas/DropReasons"
+        accepted: {$ref: "#/components/schemas/Count"}
+        dropped: {$ref: "#/components/schemas/Count"}
+        reasons: {$ref: "#/components/schemas/DropReasons"}
     DropReasons:
       description: For each reason of a drop, what was wrong with the first such message. Absent if none was dropped.
       type: object
@@ -1397,22 +855,17 @@ components:
       required: [id, urls, dialect]
       additionalProperties: false
       properties:
-        id:
-          $ref: "#/components/schemas/Id"
-        urls:
-          $ref: "#/components/schemas/PeerUrls"
-        dialect:
-          $ref: "#/components/schemas/Dialect"
+        id: {$ref: "#/components/schemas/Id"}
+        urls: {$ref: "#/components/schemas/PeerUrls"}
+        dialect: {$ref: "#/components/schemas/Dialect"}
     PeerSettings:
       description: The settings of the peer whose ID is in the path or in the property's name. A property `id` may repeat that ID.
       type: object
       required: [urls]
       additionalProperties: false
       properties:
-        urls:
-          $ref: "#/components/schemas/PeerUrls"
-        dialect:
-          $ref: "#/components/schemas/Dialect"
+        urls: {$ref: "#/components/schemas/PeerUrls"}
+        dialect: {$ref: "#/components/schemas/Dialect"}
     PeerUrls:
       type: array
       minItems: 1
@@ -1433,15 +886,11 @@ components:
         peers:
           description: Every peer, by ID.
           type: object
-          propertyNames:
-            $ref: "#/components/schemas/Id"
-          additionalProperties:
-            $ref: "#/components/schemas/PeerSettings"
+          propertyNames: {$ref: "#/components/schemas/Id"}
+          additionalProperties: {$ref: "#/components/schemas/PeerSettings"}
         removed:
           description: Every member that has been removed. None of them may also be a peer.
-          type: array
-          items:
-            $ref: "#/components/schemas/Id"
+          $ref: "#/components/schemas/Ids"
     EventId:
       type: string
       format: event-id
@@ -1467,18 +916,15 @@ components:
               id:
                 description: "`TERM-INDEX` or `GROUP-TERM-INDEX`, as in the path of the data."
                 type: string
-              group:
-                $ref: "#/components/schemas/Group"
+              group: {$ref: "#/components/schemas/Group"}
               term:
                 description: Unsigned and decimal, as in a message.
                 type: string
               index:
                 description: Unsigned and decimal, as in a message.
                 type: string
-              bytes:
-                $ref: "#/components/schemas/Count"
-              stored:
-                $ref: "#/components/schemas/Time"
+              bytes: {$ref: "#/components/schemas/Count"}
+              stored: {$ref: "#/components/schemas/Time"}
     Time:
       type: string
       format: date-time
@@ -1492,87 +938,62 @@ components:
       required: [rules]
       additionalProperties: false
       properties:
-        seed:
-          $ref: "#/components/schemas/Seed"
+        seed: {$ref: "#/components/schemas/Seed"}
         rules:
           type: array
           maxItems: 100
-          items:
-            $ref: "#/components/schemas/FaultRule"
+          items: {$ref: "#/components/schemas/FaultRule"}
     FaultRule:
       description: Without `from`, `to`, `group`, `types` and `lane`, the rule is for all messages.
       type: object
       required: [action]
       additionalProperties: false
       properties:
-        from:
-          $ref: "#/components/schemas/Id"
-        to:
-          $ref: "#/components/schemas/Id"
+        from: {$ref: "#/components/schemas/Id"}
+        to: {$ref: "#/components/schemas/Id"}
         group:
           description: 0 for the messages of no group.
-          $ref: "#/components/schemas/Decimal"
+          $ref: "#/components/schemas/Uint64"
         types:
           type: array
-          items:
-            $ref: "#/components/schemas/MessageType"
-        lane:
-          $ref: "#/components/schemas/LaneName"
-        probability:
-          $ref: "#/components/schemas/Probability"
-        action:
-          $ref: "#/components/schemas/FaultAction"
-        delay:
-          $ref: "#/components/schemas/ShortTime"
-        jitter:
-          $ref: "#/components/schemas/ShortTime"
-        bytesPerSecond:
-          $ref: "#/components/schemas/PositiveCount"
-        limit:
-          $ref: "#/components/schemas/PositiveCount"
+          items: {$ref: "#/components/schemas/MessageType"}
+        lane: {$ref: "#/components/schemas/LaneName"}
+        probability: {$ref: "#/components/schemas/Probability"}
+        action: {$ref: "#/components/schemas/FaultAction"}
+        delay: {$ref: "#/components/schemas/ShortTime"}
+        jitter: {$ref: "#/components/schemas/ShortTime"}
+        bytesPerSecond: {$ref: "#/components/schemas/PositiveCount"}
+        limit: {$ref: "#/components/schemas/PositiveCount"}
     ActiveFaultRule:
       description: A rule, and what it has done.
       type: object
       required: [action, probability, matched, applied, overflowed]
       additionalProperties: false
       properties:
-        from:
-          $ref: "#/components/schemas/Id"
-        to:
-          $ref: "#/components/schemas/Id"
+        from: {$ref: "#/components/schemas/Id"}
+        to: {$ref: "#/components/schemas/Id"}
         group:
           description: 0 for the messages of no group.
-          $ref: "#/components/schemas/Decimal"
+          $ref: "#/components/schemas/Uint64"
         types:
           type: array
-          items:
-            $ref: "#/components/schemas/MessageType"
-        lane:
-          $ref: "#/components/schemas/LaneName"
-        probability:
-          $ref: "#/components/schemas/Probability"
-        action:
-          $ref: "#/components/schemas/FaultAction"
-        delay:
-          $ref: "#/components/schemas/ShortTime"
-        jitter:
-          $ref: "#/components/schemas/ShortTime"
-        bytesPerSecond:
-          $ref: "#/components/schemas/PositiveCount"
-        limit:
-          $ref: "#/components/schemas/PositiveCount"
+          items: {$ref: "#/components/schemas/MessageType"}
+        lane: {$ref: "#/components/schemas/LaneName"}
+        probability: {$ref: "#/components/schemas/Probability"}
+        action: {$ref: "#/components/schemas/FaultAction"}
+        delay: {$ref: "#/components/schemas/ShortTime"}
+        jitter: {$ref: "#/components/schemas/ShortTime"}
+        bytesPerSecond: {$ref: "#/components/schemas/PositiveCount"}
+        limit: {$ref: "#/components/schemas/PositiveCount"}
         matched:
           description: The number of messages for which the rule is.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         applied:
           description: The number of messages that it has hit.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         overflowed:
           description: The number of messages that were dropped because too many were delayed already.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
     FaultAction:
       type: string
       enum: [drop, delay, duplicate, reorder, cut, throttle]
@@ -1599,33 +1020,26 @@ components:
       properties:
         messages:
           description: The number of messages that were checked.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         count:
           description: The number of violations.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         violations:
           description: The first 100 violations.
           type: array
-          items:
-            $ref: "#/components/schemas/Violation"
+          items: {$ref: "#/components/schemas/Violation"}
     Violation:
       description: Two messages that contradict each other.
       type: object
       required: [property, description, first, second]
       additionalProperties: false
       properties:
-        property:
-          $ref: "#/components/schemas/SafetyProperty"
-        group:
-          $ref: "#/components/schemas/Group"
+        property: {$ref: "#/components/schemas/SafetyProperty"}
+        group: {$ref: "#/components/schemas/Group"}
         description:
           type: string
-        first:
-          $ref: "#/components/schemas/Observation"
-        second:
-          $ref: "#/components/schemas/Observation"
+        first: {$ref: "#/components/schemas/Observation"}
+        second: {$ref: "#/components/schemas/Observation"}
     SafetyProperty:
       type: string
       enum:
@@ -1641,16 +1055,11 @@ components:
       required: [time, from, to, type, term, says]
       additionalProperties: false
       properties:
-        time:
-          $ref: "#/components/schemas/Time"
-        from:
-          $ref: "#/components/schemas/Id"
-        to:
-          $ref: "#/components/schemas/Id"
-        type:
-          $ref: "#/components/schemas/MessageType"
-        term:
-          $ref: "#/components/schemas/Count"
+        time: {$ref: "#/components/schemas/Time"}
+        from: {$ref: "#/components/schemas/Id"}
+        to: {$ref: "#/components/schemas/Id"}
+        type: {$ref: "#/components/schemas/MessageType"}
+        term: {$ref: "#/components/schemas/Count"}
         says:
           type: string
     Event:
@@ -1661,38 +1070,27 @@ components:
           required: [run, started]
           additionalProperties: false
           properties:
-            run:
-              $ref: "#/components/schemas/Run"
-            started:
-              $ref: "#/components/schemas/Time"
-            previousRun:
-              $ref: "#/components/schemas/Run"
+            run: {$ref: "#/components/schemas/Run"}
+            started: {$ref: "#/components/schemas/Time"}
+            previousRun: {$ref: "#/components/schemas/Run"}
         - title: unreachable, peer-active, peer-inactive
           type: object
           required: [peer, time]
           additionalProperties: false
           properties:
-            peer:
-              $ref: "#/components/schemas/Id"
-            time:
-              $ref: "#/components/schemas/Time"
+            peer: {$ref: "#/components/schemas/Id"}
+            time: {$ref: "#/components/schemas/Time"}
         - title: peer-slow, peer-recovered
           type: object
           required: [peer, score, delayNanos, usualNanos, lostStreams, time]
           additionalProperties: false
           properties:
-            peer:
-              $ref: "#/components/schemas/Id"
-            score:
-              $ref: "#/components/schemas/SlowScore"
-            delayNanos:
-              $ref: "#/components/schemas/Count"
-            usualNanos:
-              $ref: "#/components/schemas/Count"
-            lostStreams:
-              $ref: "#/components/schemas/Count"
-            time:
-              $ref: "#/components/schemas/Time"
+            peer: {$ref: "#/components/schemas/Id"}
+            score: {$ref: "#/components/schemas/SlowScore"}
+            delayNanos: {$ref: "#/components/schemas/Count"}
+            usualNanos: {$ref: "#/components/schemas/Count"}
+            lostStreams: {$ref: "#/components/schemas/Count"}
+            time: {$ref: "#/components/schemas/Time"}
         - title: message-dropped
           type: object
           required: [reason, messages, total, type, from, to, time]
@@ -1717,17 +1115,14 @@ components:
             to:
               description: The `to` of that message; 0 if it has none. In a group, the member.
               type: string
-            group:
-              $ref: "#/components/schemas/Group"
-            time:
-              $ref: "#/components/schemas/Time"
+            group: {$ref: "#/components/schemas/Group"}
+            time: {$ref: "#/components/schemas/Time"}
         - title: groups-dropped
           type: object
           required: [peer, reason, groups, time]
           additionalProperties: false
           properties:
-            peer:
-              $ref: "#/components/schemas/Id"
+            peer: {$ref: "#/components/schemas/Id"}
             reason:
               description: Such as `queue_full`, `too_large` or `groups_unsupported`.
               type: string
@@ -1735,26 +1130,21 @@ components:
               description: Those that have lost messages since the previous event of this peer and reason.
               type: array
               maxItems: 256
-              items:
-                $ref: "#/components/schemas/Group"
-            time:
-              $ref: "#/components/schemas/Time"
+              items: {$ref: "#/components/schemas/Group"}
+            time: {$ref: "#/components/schemas/Time"}
         - title: snapshot-status
           type: object
           required: [peer, status, time]
           additionalProperties: false
           properties:
-            peer:
-              $ref: "#/components/schemas/Id"
+            peer: {$ref: "#/components/schemas/Id"}
             status:
               enum: [finish, failure]
-            group:
-              $ref: "#/components/schemas/Group"
+            group: {$ref: "#/components/schemas/Group"}
             replica:
               description: In a group, the `to` of the MsgSnap.
-              $ref: "#/components/schemas/Decimal"
-            time:
-              $ref: "#/components/schemas/Time"
+              $ref: "#/components/schemas/Uint64"
+            time: {$ref: "#/components/schemas/Time"}
         - title: snapshot-progress
           type: object
           required: [id, peer, state, bytes, retries, time]
@@ -1762,38 +1152,30 @@ components:
           properties:
             id:
               type: string
-            peer:
-              $ref: "#/components/schemas/Id"
+            peer: {$ref: "#/components/schemas/Id"}
             state:
               enum: [sending, finished, failed]
-            group:
-              $ref: "#/components/schemas/Group"
+            group: {$ref: "#/components/schemas/Group"}
             bytes:
               description: How much of the snapshot data the peer has stored.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
             totalBytes:
               description: The length of the snapshot data, once it is known.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
             phase:
               enum: [queued, resuming, transferring, completing]
-            bytesPerSecond:
-              $ref: "#/components/schemas/Count"
+            bytesPerSecond: {$ref: "#/components/schemas/Count"}
             remainingSeconds:
               description: The estimated end, from the time of the event on.
-              type: number
-              minimum: 0
-            retries:
-              $ref: "#/components/schemas/Retries"
+              $ref: "#/components/schemas/NonNegative"
+            retries: {$ref: "#/components/schemas/Counts"}
             lastError:
               description: The cause of the last retry.
               type: string
             error:
               description: The reason of the failure.
               type: string
-            time:
-              $ref: "#/components/schemas/Time"
+            time: {$ref: "#/components/schemas/Time"}
         - title: snapshot-receiving
           type: object
           required: [id, peer, phase, bytes, bytesPerSecond, retries, time]
@@ -1801,66 +1183,49 @@ components:
           properties:
             id:
               type: string
-            peer:
-              $ref: "#/components/schemas/Id"
-            group:
-              $ref: "#/components/schemas/Group"
-            bytes:
-              $ref: "#/components/schemas/Count"
-            totalBytes:
-              $ref: "#/components/schemas/Count"
+            peer: {$ref: "#/components/schemas/Id"}
+            group: {$ref: "#/components/schemas/Group"}
+            bytes: {$ref: "#/components/schemas/Count"}
+            totalBytes: {$ref: "#/components/schemas/Count"}
             phase:
               enum: [queued, resuming, transferring, completing]
-            bytesPerSecond:
-              $ref: "#/components/schemas/Count"
+            bytesPerSecond: {$ref: "#/components/schemas/Count"}
             remainingSeconds:
               description: The estimated end, from the time of the event on.
-              type: number
-              minimum: 0
-            retries:
-              $ref: "#/components/schemas/Retries"
+              $ref: "#/components/schemas/NonNegative"
+            retries: {$ref: "#/components/schemas/Counts"}
             lastError:
               description: The cause of the last retry.
               type: string
-            time:
-              $ref: "#/components/schemas/Time"
+            time: {$ref: "#/components/schemas/Time"}
         - title: member-removed
           type: object
           required: [member, toldBy, reason, time]
           additionalProperties: false
           properties:
-            member:
-              $ref: "#/components/schemas/Id"
-            toldBy:
-              $ref: "#/components/schemas/Id"
+            member: {$ref: "#/components/schemas/Id"}
+            toldBy: {$ref: "#/components/schemas/Id"}
             reason:
               type: string
-            time:
-              $ref: "#/components/schemas/Time"
+            time: {$ref: "#/components/schemas/Time"}
         - title: safety-violation
           type: object
           required: [property, description, first, second, time]
           additionalProperties: false
           properties:
-            property:
-              $ref: "#/components/schemas/SafetyProperty"
-            group:
-              $ref: "#/components/schemas/Group"
+            property: {$ref: "#/components/schemas/SafetyProperty"}
+            group: {$ref: "#/components/schemas/Group"}
             description:
               type: string
-            first:
-              $ref: "#/components/schemas/Observation"
-            second:
-              $ref: "#/components/schemas/Observation"
-            time:
-              $ref: "#/components/schemas/Time"
+            first: {$ref: "#/components/schemas/Observation"}
+            second: {$ref: "#/components/schemas/Observation"}
+            time: {$ref: "#/components/schemas/Time"}
         - title: missed
           type: object
           required: [events]
           additionalProperties: false
           properties:
-            events:
-              $ref: "#/components/schemas/Count"
+            events: {$ref: "#/components/schemas/Count"}
     TapLine:
       oneOf:
         - type: object
@@ -1869,24 +1234,20 @@ components:
           properties:
             time:
               type: string
-            bytes:
-              $ref: "#/components/schemas/Count"
-            group:
-              $ref: "#/components/schemas/Group"
+            bytes: {$ref: "#/components/schemas/Count"}
+            group: {$ref: "#/components/schemas/Group"}
             from:
               description: In a group, the member that sends.
               $ref: "#/components/schemas/Id"
             to:
               description: In a group, the member that receives.
               $ref: "#/components/schemas/Id"
-            message:
-              $ref: "#/components/schemas/Message"
+            message: {$ref: "#/components/schemas/Message"}
         - type: object
           required: [missed]
           additionalProperties: false
           properties:
-            missed:
-              $ref: "#/components/schemas/Count"
+            missed: {$ref: "#/components/schemas/Count"}
     Problem:
       type: object
       required: [kind, severity, message]
@@ -1904,21 +1265,15 @@ components:
       required: [member, cluster, run, problems, raft, node, refused, refusedConnections, refusedPeerRequests, peers]
       additionalProperties: false
       properties:
-        member:
-          $ref: "#/components/schemas/Id"
-        cluster:
-          $ref: "#/components/schemas/Id"
-        removed:
-          $ref: "#/components/schemas/Removal"
-        run:
-          $ref: "#/components/schemas/Run"
+        member: {$ref: "#/components/schemas/Id"}
+        cluster: {$ref: "#/components/schemas/Id"}
+        removed: {$ref: "#/components/schemas/Removal"}
+        run: {$ref: "#/components/schemas/Run"}
         problems:
           description: What is wrong now, the most urgent first.
           type: array
-          items:
-            $ref: "#/components/schemas/Problem"
-        raft:
-          $ref: "#/components/schemas/Raft"
+          items: {$ref: "#/components/schemas/Problem"}
+        raft: {$ref: "#/components/schemas/Raft"}
         name:
           description: This member's name, if `--name` gives one.
           type: string
@@ -1929,23 +1284,16 @@ components:
           properties:
             attached:
               type: boolean
-            waitingMessages:
-              $ref: "#/components/schemas/Count"
-            backpressured:
-              $ref: "#/components/schemas/Count"
-            taken:
-              $ref: "#/components/schemas/Count"
-            inDoubt:
-              $ref: "#/components/schemas/Count"
+            waitingMessages: {$ref: "#/components/schemas/Count"}
+            backpressured: {$ref: "#/components/schemas/Count"}
+            taken: {$ref: "#/components/schemas/Count"}
+            inDoubt: {$ref: "#/components/schemas/Count"}
             rejected:
               description: Messages dropped because their post to the node failed.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
             dropped:
               description: The node's messages that break a rule, or whose peer is not known, by reason.
-              type: object
-              additionalProperties:
-                $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Counts"
         refused:
           description: |
             The requests to this API that were refused, by the status of the response: those without the token or from a web
@@ -1953,8 +1301,7 @@ components:
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"
-          additionalProperties:
-            $ref: "#/components/schemas/Count"
+          additionalProperties: {$ref: "#/components/schemas/Count"}
         refusedConnections:
           description: >-
             The connections to the peer port that were closed because of a limit, by reason. The requests that had to wait
@@ -1962,19 +1309,16 @@ components:
           type: object
           propertyNames:
             enum: [too_many, too_many_from_address, too_many_of_member, slow_headers, too_fast, handshake]
-          additionalProperties:
-            $ref: "#/components/schemas/Count"
+          additionalProperties: {$ref: "#/components/schemas/Count"}
         refusedPeerRequests:
           description: The requests to the peer port that were refused, by the status of the response.
           type: object
           propertyNames:
             pattern: "^[45][0-9]{2}$"
-          additionalProperties:
-            $ref: "#/components/schemas/Count"
+          additionalProperties: {$ref: "#/components/schemas/Count"}
         peers:
           type: array
-          items:
-            $ref: "#/components/schemas/PeerStatus"
+          items: {$ref: "#/components/schemas/PeerStatus"}
     Raft:
       description: What the messages that pass show of Raft (docs/reference/raft-status.md). What they do not show is absent. `state` to `followers` are about group 0.
       type: object
@@ -1992,50 +1336,34 @@ components:
           $ref: "#/components/schemas/Id"
         silentSeconds:
           description: The time since the last message of a leader, while there is none.
-          type: number
-          minimum: 0
-        term:
-          $ref: "#/components/schemas/Count"
-        commit:
-          $ref: "#/components/schemas/Count"
-        commitsPerSecond:
-          type: number
-          minimum: 0
-        quorum:
-          $ref: "#/components/schemas/RaftQuorum"
+          $ref: "#/components/schemas/NonNegative"
+        term: {$ref: "#/components/schemas/Count"}
+        commit: {$ref: "#/components/schemas/Count"}
+        commitsPerSecond: {$ref: "#/components/schemas/NonNegative"}
+        quorum: {$ref: "#/components/schemas/RaftQuorum"}
         followers:
           description: The sidecar of the leader sees all followers, and that of a follower only its own.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftFollower"
-        unreachable:
-          type: array
-          items:
-            $ref: "#/components/schemas/Id"
+          items: {$ref: "#/components/schemas/RaftFollower"}
+        unreachable: {$ref: "#/components/schemas/Ids"}
         elections:
           description: The newest 32 of all groups, the newest first.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftElection"
+          items: {$ref: "#/components/schemas/RaftElection"}
         outages:
           description: The newest first.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftOutage"
-        groups:
-          $ref: "#/components/schemas/RaftGroups"
+          items: {$ref: "#/components/schemas/RaftOutage"}
+        groups: {$ref: "#/components/schemas/RaftGroups"}
     RaftQuorum:
       description: How many voters take part.
       type: object
       required: [voters, needed, connected, tolerates, assumed]
       additionalProperties: false
       properties:
-        voters:
-          $ref: "#/components/schemas/Count"
-        needed:
-          $ref: "#/components/schemas/Count"
-        connected:
-          $ref: "#/components/schemas/Count"
+        voters: {$ref: "#/components/schemas/Count"}
+        needed: {$ref: "#/components/schemas/Count"}
+        connected: {$ref: "#/components/schemas/Count"}
         tolerates:
           description: How many more voters may fail. Negative if so many are missing.
           type: integer
@@ -2048,33 +1376,25 @@ components:
       required: [member, responding]
       additionalProperties: false
       properties:
-        member:
-          $ref: "#/components/schemas/Id"
+        member: {$ref: "#/components/schemas/Id"}
         responding:
           type: boolean
-        match:
-          $ref: "#/components/schemas/Count"
+        match: {$ref: "#/components/schemas/Count"}
         lagEntries:
           description: Committed entries that it has not confirmed.
           $ref: "#/components/schemas/Count"
         lagSeconds:
           description: The time since the first of these was committed.
-          type: number
-          minimum: 0
+          $ref: "#/components/schemas/NonNegative"
     RaftElection:
       description: All campaigns of a group until it has a leader again.
       type: object
       required: [group, started, outcome, transfer, term, campaigns, rounds, before]
       additionalProperties: false
       properties:
-        group:
-          $ref: "#/components/schemas/Decimal"
-        started:
-          type: string
-          format: date-time
-        ended:
-          type: string
-          format: date-time
+        group: {$ref: "#/components/schemas/Uint64"}
+        started: {$ref: "#/components/schemas/Time"}
+        ended: {$ref: "#/components/schemas/Time"}
         outcome:
           description: It has `failed` if the previous leader has kept its term.
           type: string
@@ -2085,66 +1405,45 @@ components:
         transfer:
           description: Whether the leader had asked the initiator to take over.
           type: boolean
-        previousLeader:
-          $ref: "#/components/schemas/Id"
+        previousLeader: {$ref: "#/components/schemas/Id"}
         silentSeconds:
           description: How long the previous leader had been silent at the start.
-          type: number
-          minimum: 0
+          $ref: "#/components/schemas/NonNegative"
         winner:
           description: The leader afterwards.
           $ref: "#/components/schemas/Id"
-        term:
-          $ref: "#/components/schemas/Count"
-        campaigns:
-          $ref: "#/components/schemas/Count"
+        term: {$ref: "#/components/schemas/Count"}
+        campaigns: {$ref: "#/components/schemas/Count"}
         rounds:
           description: The last 4 campaigns.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftRound"
+          items: {$ref: "#/components/schemas/RaftRound"}
         before:
           description: The last 8 changes of links in the 10 s before.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftLinkChange"
+          items: {$ref: "#/components/schemas/RaftLinkChange"}
     RaftRound:
       description: One candidate's requests for votes in one term, and the responses.
       type: object
       required: [candidate, term, preVote, granted, rejected, noResponse]
       additionalProperties: false
       properties:
-        candidate:
-          $ref: "#/components/schemas/Id"
-        term:
-          $ref: "#/components/schemas/Count"
+        candidate: {$ref: "#/components/schemas/Id"}
+        term: {$ref: "#/components/schemas/Count"}
         preVote:
           type: boolean
-        granted:
-          type: array
-          items:
-            $ref: "#/components/schemas/Id"
-        rejected:
-          type: array
-          items:
-            $ref: "#/components/schemas/Id"
-        noResponse:
-          type: array
-          items:
-            $ref: "#/components/schemas/Id"
+        granted: {$ref: "#/components/schemas/Ids"}
+        rejected: {$ref: "#/components/schemas/Ids"}
+        noResponse: {$ref: "#/components/schemas/Ids"}
     RaftLinkChange:
       description: A link has changed.
       type: object
       required: [time, from, to, change]
       additionalProperties: false
       properties:
-        time:
-          type: string
-          format: date-time
-        from:
-          $ref: "#/components/schemas/Id"
-        to:
-          $ref: "#/components/schemas/Id"
+        time: {$ref: "#/components/schemas/Time"}
+        from: {$ref: "#/components/schemas/Id"}
+        to: {$ref: "#/components/schemas/Id"}
         change:
           type: string
           enum: [down, up, slow]
@@ -2154,19 +1453,12 @@ components:
       required: [member, from, started, interruptions]
       additionalProperties: false
       properties:
-        member:
-          $ref: "#/components/schemas/Id"
+        member: {$ref: "#/components/schemas/Id"}
         from:
           description: The members that could not reach it.
-          type: array
-          items:
-            $ref: "#/components/schemas/Id"
-        started:
-          type: string
-          format: date-time
-        ended:
-          type: string
-          format: date-time
+          $ref: "#/components/schemas/Ids"
+        started: {$ref: "#/components/schemas/Time"}
+        ended: {$ref: "#/components/schemas/Time"}
         interruptions:
           description: How often it was lost in quick succession.
           $ref: "#/components/schemas/Count"
@@ -2183,84 +1475,61 @@ components:
           $ref: "#/components/schemas/Count"
         states:
           description: How many groups are `led`, `quiet` and `leaderless`.
-          type: object
-          additionalProperties:
-            $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Counts"
         untrackedMessages:
           description: Messages that were not observed, because 20,000 groups were known already.
           $ref: "#/components/schemas/Count"
         leaders:
           description: How many groups each member leads.
-          type: object
-          additionalProperties:
-            $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Counts"
         withoutLeader:
           description: The 10 that have been without one for longest.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftLeaderless"
+          items: {$ref: "#/components/schemas/RaftLeaderless"}
         mostLag:
           description: The 10 followers that have lagged for longest, and for at least 1 s.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftLag"
+          items: {$ref: "#/components/schemas/RaftLag"}
         busiest:
           description: The 10 with the most bytes in appends, heartbeats, votes and their responses, over the last 5 to 10 s.
           type: array
-          items:
-            $ref: "#/components/schemas/RaftBusy"
+          items: {$ref: "#/components/schemas/RaftBusy"}
     RaftBusy:
       description: The traffic of a group, in both directions.
       type: object
       required: [group, bytesPerSecond, messagesPerSecond]
       additionalProperties: false
       properties:
-        group:
-          $ref: "#/components/schemas/Group"
-        bytesPerSecond:
-          $ref: "#/components/schemas/Count"
-        messagesPerSecond:
-          type: number
-          minimum: 0
+        group: {$ref: "#/components/schemas/Group"}
+        bytesPerSecond: {$ref: "#/components/schemas/Count"}
+        messagesPerSecond: {$ref: "#/components/schemas/NonNegative"}
     RaftLeaderless:
       description: A group without a leader.
       type: object
       required: [group, silentSeconds]
       additionalProperties: false
       properties:
-        group:
-          $ref: "#/components/schemas/Decimal"
-        lastLeader:
-          $ref: "#/components/schemas/Id"
-        silentSeconds:
-          type: number
-          minimum: 0
+        group: {$ref: "#/components/schemas/Uint64"}
+        lastLeader: {$ref: "#/components/schemas/Id"}
+        silentSeconds: {$ref: "#/components/schemas/NonNegative"}
     RaftLag:
       description: A follower that lags in a group.
       type: object
       required: [group, member, lagEntries, lagSeconds]
       additionalProperties: false
       properties:
-        group:
-          $ref: "#/components/schemas/Decimal"
-        member:
-          $ref: "#/components/schemas/Id"
-        lagEntries:
-          $ref: "#/components/schemas/Count"
-        lagSeconds:
-          type: number
-          minimum: 0
+        group: {$ref: "#/components/schemas/Uint64"}
+        member: {$ref: "#/components/schemas/Id"}
+        lagEntries: {$ref: "#/components/schemas/Count"}
+        lagSeconds: {$ref: "#/components/schemas/NonNegative"}
     Removal:
       description: Present once a peer has reported that this member was removed from the cluster. The node must stop.
       type: object
       required: [toldBy, since, reason]
       additionalProperties: false
       properties:
-        toldBy:
-          $ref: "#/components/schemas/Id"
-        since:
-          type: string
-          format: date-time
+        toldBy: {$ref: "#/components/schemas/Id"}
+        since: {$ref: "#/components/schemas/Time"}
         reason:
           description: The peer's URL and response.
           type: string
@@ -2269,8 +1538,7 @@ components:
       required: [id, urls, dialect, received, impersonated, lanes, follower, snapshots]
       additionalProperties: false
       properties:
-        id:
-          $ref: "#/components/schemas/Id"
+        id: {$ref: "#/components/schemas/Id"}
         name:
           description: The peer's name, if `--initial-cluster` gives one.
           type: string
@@ -2278,21 +1546,18 @@ components:
           type: array
           items:
             type: string
-        dialect:
-          $ref: "#/components/schemas/Dialect"
+        dialect: {$ref: "#/components/schemas/Dialect"}
         activeSince:
           description: The time since when the peer is reachable. Absent while it is not.
           type: string
-        received:
-          $ref: "#/components/schemas/Count"
+        received: {$ref: "#/components/schemas/Count"}
         impersonated:
           description: The requests in this peer's name that were refused, because they came with no certificate of it.
           $ref: "#/components/schemas/Count"
         lanes:
           type: object
           required: [msgapp, message, pipeline]
-          additionalProperties:
-            $ref: "#/components/schemas/Lane"
+          additionalProperties: {$ref: "#/components/schemas/Lane"}
         follower:
           description: etcd's follower statistics, in nanoseconds.
           type: object
@@ -2307,8 +1572,7 @@ components:
             counts:
               type: object
               required: [success, fail]
-              additionalProperties:
-                $ref: "#/components/schemas/Count"
+              additionalProperties: {$ref: "#/components/schemas/Count"}
         link:
           description: How long messages to the peer take. Absent until enough has been measured.
           type: object
@@ -2317,25 +1581,20 @@ components:
           properties:
             slow:
               type: boolean
-            score:
-              $ref: "#/components/schemas/SlowScore"
+            score: {$ref: "#/components/schemas/SlowScore"}
             delayNanos:
               description: How long messages take now.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
             usualNanos:
               description: The shortest that they took in the last half hour to hour.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
             lostStreams:
               description: The number of streams that were lost with messages in doubt within the last 30 s, at most 3.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
         snapshots:
           description: The snapshots with data that are being sent to the peer or received from it, the oldest first.
           type: array
-          items:
-            $ref: "#/components/schemas/SnapshotTransfer"
+          items: {$ref: "#/components/schemas/SnapshotTransfer"}
     SnapshotTransfer:
       type: object
       required: [direction, term, index, state, bytes, bytesPerSecond, retries]
@@ -2344,12 +1603,9 @@ components:
         direction:
           description: To or from the peer.
           enum: [to, from]
-        group:
-          $ref: "#/components/schemas/Group"
-        term:
-          $ref: "#/components/schemas/Decimal"
-        index:
-          $ref: "#/components/schemas/Decimal"
+        group: {$ref: "#/components/schemas/Group"}
+        term: {$ref: "#/components/schemas/Uint64"}
+        index: {$ref: "#/components/schemas/Uint64"}
         state:
           description: |
             `queued`: it waits until fewer snapshots are being sent. `resuming`: the two ends find out which bytes the
@@ -2357,27 +1613,21 @@ components:
           enum: [queued, resuming, transferring, completing]
         bytes:
           description: How many bytes the receiver has stored, also from earlier tries. Towards etcd, how many were written.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         totalBytes:
           description: The size of the snapshot data and the message. Absent while it is unknown.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         bytesPerSecond:
           description: The rate of the last two to four seconds.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         remainingSeconds:
           description: The estimated end, from now on. Absent if the size is unknown, or nothing moves.
-          type: number
-          minimum: 0
+          $ref: "#/components/schemas/NonNegative"
         retries:
           description: |
             How often the transfer was interrupted and went on, by reason: `connection`, `timeout`, `damaged`, `busy`,
             `upload_lost`, `data_changed` or `part_too_large`.
-          type: object
-          additionalProperties:
-            $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Counts"
         lastError:
           description: The cause of the last retry.
           type: string
@@ -2408,40 +1658,30 @@ components:
             Whether the attached stream goes in batches of finite posts, because a proxy does not pass it or delays it.
             Always false for the pipeline.
           type: boolean
-        queuedMessages:
-          $ref: "#/components/schemas/Count"
-        queuedBytes:
-          $ref: "#/components/schemas/Count"
+        queuedMessages: {$ref: "#/components/schemas/Count"}
+        queuedBytes: {$ref: "#/components/schemas/Count"}
         underWay:
           description: >-
             The number of messages that have left the queue, and that the peer has not confirmed yet. For a stream of
             etcd's dialect, only the messages that are being written. It is 0 once the stream is idle, because the peer
             never confirms a message that it drops.
-          allOf:
-            - $ref: "#/components/schemas/Count"
-        sent:
           $ref: "#/components/schemas/Count"
+        sent: {$ref: "#/components/schemas/Count"}
         delivered:
           description: >-
             The number of messages that the peer has confirmed. Always 0 for a stream of etcd's dialect, where nothing
             is confirmed.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         inDoubt:
           description: >-
             The number of messages on streams and posts that failed before the peer confirmed the messages. For a stream
             of etcd's dialect, only the messages whose writing was under way.
-          allOf:
-            - $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Count"
         dropped:
           description: The number of dropped messages, by reason.
-          type: object
-          additionalProperties:
-            $ref: "#/components/schemas/Count"
-        roundTripP50Nanos:
-          $ref: "#/components/schemas/Count"
-        roundTripP99Nanos:
-          $ref: "#/components/schemas/Count"
+          $ref: "#/components/schemas/Counts"
+        roundTripP50Nanos: {$ref: "#/components/schemas/Count"}
+        roundTripP99Nanos: {$ref: "#/components/schemas/Count"}
         encoding:
           description: The checksums and the compression of the lane. For the pipeline, those of the snapshots to the peer.
           type: object
@@ -2456,16 +1696,13 @@ components:
               type: string
             bytesBefore:
               description: The bytes that were given to streams to the peer that have compression.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
             bytesAfter:
               description: What they became, with the headers and checksums of blocks, but without those of HTTP.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
             checksumMismatches:
               description: The number of streams, posts and parts of snapshots from the peer that were altered on their way.
-              allOf:
-                - $ref: "#/components/schemas/Count"
+              $ref: "#/components/schemas/Count"
         lastFailure:
           description: |
             The last failure of a dial, stream or post. While the lane is not attached, this is the reason.
@@ -2473,7 +1710,6 @@ components:
           required: [time, reason]
           additionalProperties: false
           properties:
-            time:
-              $ref: "#/components/schemas/Time"
+            time: {$ref: "#/components/schemas/Time"}
             reason:
               type: string

@@ -40,7 +40,10 @@ import org.yaml.snakeyaml.Yaml;
 /** Holds docs/sidecar-api.yaml and the running server to each other: each response must be as the document says. */
 class ApiDocumentTest extends SidecarFixture {
     private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
-    private static final Set<String> METHODS = Set.of("get", "head", "put", "post", "delete");
+    private static final Set<String> METHODS = Set.of("get", "put", "post", "delete");
+
+    /** What an operation's default response stands for. */
+    private static final Set<Integer> COMMON_STATUSES = Set.of(401, 403, 405);
 
     /** One per line; one that is not a's, and is dropped, and one with what has no name. */
     private static final String MESSAGES = """
@@ -96,7 +99,7 @@ class ApiDocumentTest extends SidecarFixture {
 
     /** Makes a request of a documented operation, and holds the response to the document. */
     private int exercise(String operation, String path, String type, byte[] body, String... headers) throws Exception {
-        exercised.add(operation);
+        exercised.add(operation.replaceFirst("^head", "get"));
         String method = operation.substring(0, operation.indexOf(' '));
         HttpRequest.Builder request = HttpRequest.newBuilder(nodeA.resolve(path))
                 .timeout(LIMIT)
@@ -109,18 +112,19 @@ class ApiDocumentTest extends SidecarFixture {
         running.add(0, httpResponse.body());
         String at = operation + " → " + httpResponse.statusCode();
         JsonNode responses = document.at("/paths/"
-                + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/" + method + "/responses");
-        assertThat(responses.has(String.valueOf(httpResponse.statusCode())))
-                .as(at)
-                .isTrue();
-        JsonNode response = resolved(responses.get(String.valueOf(httpResponse.statusCode())));
+                + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/" + method.replace("head", "get") + "/responses");
+        int status = httpResponse.statusCode();
+        if (COMMON_STATUSES.contains(status) && !responses.has(String.valueOf(status))) {
+            responses = mapper.createObjectNode().set(String.valueOf(status), responses.get("default"));
+        }
+        assertThat(responses.hasNonNull(String.valueOf(status))).as(at).isTrue();
+        JsonNode response = resolved(responses.get(String.valueOf(status)));
         response.path("headers")
                 .properties()
                 .forEach(header -> assertThat(httpResponse.headers().firstValue(header.getKey()))
                         .as(at + " " + header.getKey())
                         .isPresent());
         if (method.equals("head")) {
-            assertThat(response.has("content")).as(at).isFalse();
             assertThat(httpResponse.body().read()).as(at).isEqualTo(-1);
             return httpResponse.statusCode();
         }
@@ -371,7 +375,7 @@ class ApiDocumentTest extends SidecarFixture {
         }
 
         assertThat(open)
-                .containsExactly("get /", "get /healthz", "get /readyz", "head /", "head /healthz", "head /readyz");
+                .containsExactly("get /", "get /healthz", "get /readyz");
         for (String operation : open) {
             String[] parts = operation.split(" ");
             assertThat(document.at("/paths/" + parts[1].replace("/", "~1") + "/" + parts[0] + "/security"))
