@@ -60,8 +60,10 @@ services:
       RAFTHTTP_NAME: c
     volumes: ["socket-c:/run/rafthttp"]
 
+  # depends_on makes Compose stop each node before its sidecar.
   node-a:
     <<: *node
+    depends_on: [sidecar-a]
     environment:
       <<: *node-environment
       RAFTHTTP_NAME: a
@@ -69,6 +71,7 @@ services:
     ports: ["127.0.0.1:8081:8080"]
   node-b:
     <<: *node
+    depends_on: [sidecar-b]
     environment:
       <<: *node-environment
       RAFTHTTP_NAME: b
@@ -76,6 +79,7 @@ services:
     ports: ["127.0.0.1:8082:8080"]
   node-c:
     <<: *node
+    depends_on: [sidecar-c]
     environment:
       <<: *node-environment
       RAFTHTTP_NAME: c

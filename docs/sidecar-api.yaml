@@ -76,7 +76,8 @@ paths:
         The first event is `run`, with an ID of this run of the sidecar. `unreachable` and `snapshot-status` are for Raft's
         ReportUnreachable and ReportSnapshot, and `groups-dropped` is ReportUnreachable for single groups.
         The other events are `peer-active`, `peer-inactive`, `peer-slow`,
-        `peer-recovered`, `member-removed`, `message-dropped`, `snapshot-progress`, `snapshot-receiving`, `safety-violation`, and `missed`, with the number of events
+        `peer-recovered`, `member-removed`, `draining`, `message-dropped`,
+        `snapshot-progress`, `snapshot-receiving`, `safety-violation`, and `missed`, with the number of events
         that are no longer kept.
       parameters:
         - $ref: "#/components/parameters/LastEventId"
@@ -477,7 +478,7 @@ paths:
   /readyz:
     get:
       operationId: readiness
-      summary: Whether a node is attached.
+      summary: Whether a node is attached, and the sidecar is not shutting down.
       security: []
       responses:
         "200": {$ref: "#/components/responses/Ok"}
@@ -1197,6 +1198,14 @@ components:
             lastError:
               description: The cause of the last retry.
               type: string
+            time: {$ref: "#/components/schemas/Time"}
+        - title: draining
+          type: object
+          required: [graceSeconds, time]
+          additionalProperties: false
+          properties:
+            graceSeconds:
+              type: number
             time: {$ref: "#/components/schemas/Time"}
         - title: member-removed
           type: object

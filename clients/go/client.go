@@ -36,6 +36,10 @@ type Config struct {
 	// sidecar is that of another member (WrongSidecarError). Nothing is sent or received any more. It runs on a goroutine of
 	// the client, and may call Close. Nil: the log has an error.
 	Stop func(error)
+	// Draining is called when the sidecar begins to shut down, and again if the client reconnects meanwhile. The sidecar
+	// carries messages until the client is closed or its grace period ends, so a leader should transfer its leadership now.
+	// It must not block. It may be nil.
+	Draining func()
 	// SnapshotProgress is called about once per second for each snapshot with data that is sent or received. It must not block.
 	// It may be nil.
 	SnapshotProgress func(SnapshotProgress)

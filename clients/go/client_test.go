@@ -145,6 +145,14 @@ func TestTheRateOfSnapshotsIsSetAndTheirProgressIsTold(t *testing.T) {
 	expect(t, told, "{true 11 0 b-7-9 failed 5 0 0 0s map[] full}")
 }
 
+func TestDrainingIsReported(t *testing.T) {
+	sidecar := newFakeSidecar(t)
+	events := make(chan string, 1)
+	start(t, sidecar, func(config *Config) { config.Draining = func() { events <- "draining" } })
+	sidecar.events <- "event: draining\ndata: {\"graceSeconds\":5.0}\n\n"
+	expect(t, events, "draining")
+}
+
 func TestPeersAreSetAgainWhenTheSidecarWasStartedAgain(t *testing.T) {
 	sidecar := newFakeSidecar(t)
 	client, _ := start(t, sidecar, nil)

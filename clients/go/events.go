@@ -107,6 +107,10 @@ func (c *Client[M]) happened(name string, data event) {
 			to.replica = to.member
 		}
 		c.reports.snapshotEnded(to, data.Status == "finish")
+	case "draining":
+		if c.config.Draining != nil {
+			c.config.Draining()
+		}
 	case "missed":
 		// The end of a snapshot may be among the events that are no longer kept.
 		c.reports.snapshotsLost(asMessage, withData)

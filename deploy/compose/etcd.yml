@@ -74,8 +74,10 @@ services:
       peers:
       member-c: *member-network
 
+  # depends_on makes Compose stop each member before its relay.
   etcd-a:
     <<: *etcd
+    depends_on: [relay-a]
     environment:
       <<: *etcd-environment
       ETCD_NAME: a
@@ -86,6 +88,7 @@ services:
     ports: ["127.0.0.1:12379:2379"]
   etcd-b:
     <<: *etcd
+    depends_on: [relay-b]
     environment:
       <<: *etcd-environment
       ETCD_NAME: b
@@ -96,6 +99,7 @@ services:
     ports: ["127.0.0.1:22379:2379"]
   etcd-c:
     <<: *etcd
+    depends_on: [relay-c]
     environment:
       <<: *etcd-environment
       ETCD_NAME: c

@@ -37,8 +37,6 @@ x-node: &node
     - --node=unix:/run/rafthttp/node.sock
     - --data=/var/lib/raft/data
     - --listen=0.0.0.0:8080
-  # The log is always on disk, so there is nothing to do before the end.
-  stop_signal: SIGKILL
   networks: [clients]
 
 services:
@@ -61,18 +59,22 @@ services:
       RAFTHTTP_MEMBER_ID: c
     volumes: ["socket-c:/run/rafthttp"]
 
+  # depends_on makes Compose stop each node before its sidecar.
   node-a:
     <<: *node
+    depends_on: [sidecar-a]
     command: --id=a
     volumes: ["socket-a:/run/rafthttp", "node-a:/var/lib/raft"]
     ports: ["127.0.0.1:8181:8080"]
   node-b:
     <<: *node
+    depends_on: [sidecar-b]
     command: --id=b
     volumes: ["socket-b:/run/rafthttp", "node-b:/var/lib/raft"]
     ports: ["127.0.0.1:8182:8080"]
   node-c:
     <<: *node
+    depends_on: [sidecar-c]
     command: --id=c
     volumes: ["socket-c:/run/rafthttp", "node-c:/var/lib/raft"]
     ports: ["127.0.0.1:8183:8080"]

@@ -14,8 +14,9 @@ func main() {
 	join := flag.Bool("join", false, "begin without a log: this member has been added to a running cluster")
 	options := must(server.ParseOptions())
 	s := open(options.Sidecar.Member, options.Members, options.Data, *join)
+	options.Sidecar.Draining = func() { go s.handOver() }
 	go s.run(options.Sidecar)
-	log.Fatal(server.Serve(options.Listen, map[string]server.Handler{
+	must(0, server.Serve(options.Listen, map[string]server.Handler{
 		"PUT /kv/{name}": func(ctx context.Context, key, value string) (string, error) {
 			return s.propose(ctx, command{Key: key, Value: value, IsWrite: true})
 		},
@@ -28,6 +29,7 @@ func main() {
 		"PUT /leader/{name}":     s.transfer,
 		"GET /status":            func(context.Context, string, string) (string, error) { return s.status(), nil },
 	}))
+	s.handOver()
 }
 
 // must ends the process if there is an error. A member whose disk fails must not go on.

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -52,10 +53,14 @@ type store struct {
 	mutex   sync.Mutex // Guards what follows.
 	state   state
 	applied uint64
+	lead    uint64
+	// Closed and replaced when a leader is lost. What was on its way to that leader may be lost too.
+	leaderLost chan struct{}
 }
 
 func open(id uint64, urls map[uint64][]string, folder string, join bool) *store {
-	s := &store{id: id, storage: raft.NewMemoryStorage(), state: state{Keys: map[string]string{}, URLs: urls}}
+	s := &store{id: id, storage: raft.NewMemoryStorage(), state: state{Keys: map[string]string{}, URLs: urls},
+		leaderLost: make(chan struct{})}
 	s.wal = must(wal.Open(folder, map[uint64]*raft.MemoryStorage{noGroup: s.storage}))
 	s.restore(must(s.storage.Snapshot()))
 	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.storage, Applied: s.applied,
@@ -95,6 +100,9 @@ func (s *store) run(config sidecar.Config) {
 					// A new member takes only a snapshot that has it as a member.
 					isSnapshotDue = true
 				}
+			}
+			if ready.SoftState != nil {
+				s.setLeader(ready.Lead)
 			}
 			s.node.Advance()
 			// Not earlier: until then Raft may read the committed entries again, when it wants to be elected.
@@ -142,6 +150,16 @@ func (s *store) done(id uint64, result string) {
 	if waits, isHere := s.waiting.LoadAndDelete(id); isHere {
 		waits.(chan string) <- result
 	}
+}
+
+func (s *store) setLeader(lead uint64) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.lead != raft.None && s.lead != lead {
+		close(s.leaderLost)
+		s.leaderLost = make(chan struct{})
+	}
+	s.lead = lead
 }
 
 // setPeers gives the sidecar the members that are in the log.
@@ -197,12 +215,17 @@ func (s *store) await(ctx context.Context, propose func(context.Context, uint64)
 	id, applied := rand.Uint64(), make(chan string, 1)
 	s.waiting.Store(id, applied)
 	defer s.waiting.Delete(id)
+	s.mutex.Lock()
+	leaderLost := s.leaderLost
+	s.mutex.Unlock()
 	if err := propose(ctx, id); err != nil {
 		return "", err
 	}
 	select {
 	case result := <-applied:
 		return result, nil
+	case <-leaderLost:
+		return "", errors.New("it may or may not be applied: the leader has changed")
 	case <-ctx.Done():
 		return "", fmt.Errorf("it may or may not be applied: %w", ctx.Err())
 	}
@@ -214,6 +237,17 @@ func (s *store) transfer(ctx context.Context, hex, _ string) (string, error) {
 		s.node.TransferLeadership(ctx, s.node.Status().Lead, to)
 	}
 	return "", err
+}
+
+// handOver transfers the leadership, if this member has it.
+func (s *store) handOver() {
+	if to := server.Successor(s.node.Status()); to != raft.None {
+		s.node.TransferLeadership(context.Background(), s.id, to)
+		server.AwaitHandOver(func() bool {
+			lead := s.node.Status().Lead
+			return lead != s.id && lead != raft.None
+		})
+	}
 }
 
 func (s *store) status() string {

@@ -68,6 +68,11 @@ impl Links {
                     drop(listener.try_send(SnapshotProgress::of(name == "snapshot-progress", peer, group, data)));
                 }
             }
+            "draining" => {
+                if let Some(listener) = &self.config.draining {
+                    let _ = listener.try_send(());
+                }
+            }
             // The end of a snapshot may be among the events that are no longer kept.
             "missed" => self.inbox.snapshots_lost(&[SnapshotMode::AsMessage, SnapshotMode::WithData]),
             "member-removed" => {

@@ -81,6 +81,9 @@ pub struct Config {
     pub ca_file: Option<PathBuf>,
     /// Gets the progress of each snapshot with data that is sent or received, about once per second, unless the channel is full.
     pub snapshot_progress: Option<SyncSender<SnapshotProgress>>,
+    /// Gets a value when the sidecar begins to shut down, unless the channel is full. The sidecar carries messages until the
+    /// client is dropped or its grace period ends, so a leader should transfer its leadership now.
+    pub draining: Option<SyncSender<()>>,
     /// Where outages and their ends are told, once each.
     pub log: Logger,
 }
@@ -94,6 +97,7 @@ impl Default for Config {
             token_file: None,
             ca_file: None,
             snapshot_progress: None,
+            draining: None,
             log: Logger::root(slog::Discard, slog::o!()),
         }
     }

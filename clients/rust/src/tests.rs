@@ -282,6 +282,16 @@ fn the_rate_of_snapshots_is_set_and_their_progress_is_told() {
     assert_eq!((progress.remaining, progress.retries["damaged"]), (Some(Duration::from_millis(1500)), 2));
 }
 
+#[test]
+fn draining_is_reported() {
+    let fake = FakeSidecar::start();
+    let (draining, reported) = sync_channel(1);
+    let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
+    let _tested = Tested::with(Config { draining: Some(draining), ..config });
+    fake.events.send("event: draining\ndata: {\"graceSeconds\":5.0}\n\n".into()).unwrap();
+    reported.recv_timeout(PATIENCE).unwrap();
+}
+
 struct Unreadable;
 
 impl Read for Unreadable {

@@ -47,8 +47,10 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rafthttp
-      containers:
+      initContainers:
         - name: sidecar
+          # A native sidecar: it starts before the node and is stopped after it, so a leader can hand over.
+          restartPolicy: Always
           image: rafthttp
           # Without a tag the default would be Always, and an image that was loaded into the machines would not do.
           imagePullPolicy: IfNotPresent
@@ -122,6 +124,7 @@ spec:
             # With compression, zstd unpacks its native library there.
             - name: sidecar-tmp
               mountPath: /tmp
+      containers:
         # Your own Raft node goes here.
         - name: node
           image: rafthttp-kvstore

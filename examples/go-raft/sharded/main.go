@@ -22,15 +22,17 @@ func main() {
 	layout := must(newLayout(*groups, options.Sidecar.Member, options.Members))
 	must(0, layout.pin(options.Data))
 	s := open(layout, options.Data, int(*electionTimeout/tick))
+	options.Sidecar.Draining = func() { go s.handOver() }
 	client := must(etcdraft.StartGroups(options.Sidecar, s))
 	client.SetPeers(sidecar.Peers{URLs: options.Members})
 	go s.run(client)
-	log.Fatal(server.Serve(options.Listen, map[string]server.Handler{
+	must(0, server.Serve(options.Listen, map[string]server.Handler{
 		"PUT /kv/{name}": s.put,
 		"GET /kv/{name}": s.get,
 		"GET /kv/{$}":    s.getAll,
 		"GET /status":    s.status,
 	}))
+	s.handOver()
 }
 
 // must ends the process if there is an error. A member whose disk fails must not go on.

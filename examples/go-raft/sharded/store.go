@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+	"rafthttp-example/go-raft/internal/server"
 	"rafthttp-example/go-raft/internal/wal"
 	"rafthttp.dev/sidecar/etcdraft"
 )
@@ -157,6 +158,28 @@ func (s *store) report(group uint64, call func(*raft.RawNode)) {
 	if err := s.with(group, func(node *raft.RawNode) error { call(node); return nil }); err != nil {
 		log.Print("ignoring a report of the sidecar: ", err)
 	}
+}
+
+// handOver transfers the leadership of all groups that this member leads.
+func (s *store) handOver() {
+	var led []*replica
+	s.mutex.Lock()
+	for _, r := range s.replicas {
+		if to := server.Successor(r.node.Status()); to != raft.None {
+			r.node.TransferLeader(to)
+			s.markDue(r)
+			led = append(led, r)
+		}
+	}
+	s.mutex.Unlock()
+	server.AwaitHandOver(func() bool {
+		s.mutex.Lock()
+		defer s.mutex.Unlock()
+		return !slices.ContainsFunc(led, func(r *replica) bool {
+			status := r.node.BasicStatus()
+			return status.Lead == status.ID || status.Lead == raft.None
+		})
+	})
 }
 
 // A round has the Ready of each replica that has one.

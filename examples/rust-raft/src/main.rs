@@ -5,11 +5,13 @@ mod disk;
 mod store;
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::mpsc::{Sender, channel};
+use std::sync::mpsc::{Sender, channel, sync_channel};
 use std::{env, process, thread};
 
 use disk::Disk;
 use rafthttp_sidecar::{Client, Config, Stop};
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
 use slog::{Drain, Level, Logger, Never, OwnedKVList, Record, o};
 use store::{Event, Store, TIMEOUT};
 use tiny_http::{Response, Server};
@@ -36,8 +38,13 @@ fn run(arguments: &[String]) -> Result<()> {
     let log = Logger::root(Stderr, o!());
     let (events, inbox) = channel();
     let (wake, url) = (events.clone(), option("--node", "http://127.0.0.1:2381").into());
-    let config = Config { url, member, cluster, log: log.clone(), ..Config::default() };
+    let (draining, notices) = sync_channel(1);
+    let config = Config { url, member, cluster, draining: Some(draining), log: log.clone(), ..Config::default() };
     let client = Client::start(config, move || drop(wake.send(Event::Arrived)))?;
+    let (to_store, mut signals) = (events.clone(), Signals::new([SIGINT, SIGTERM])?);
+    thread::spawn(move || signals.forever().try_for_each(|_| to_store.send(Event::Signal)));
+    let to_store = events.clone();
+    thread::spawn(move || notices.iter().try_for_each(|()| to_store.send(Event::Draining)));
     let server = Server::http(option("--listen", "127.0.0.1:8080"))?;
     thread::spawn(move || serve(&server, &events));
     let disk = Disk::open(option("--data", "data"))?;

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChange, ConfChangeType, ConfState, Entry, EntryType, Snapshot};
-use raft::{Config, RawNode, Storage};
+use raft::{Config, INVALID_ID, ProgressState, RawNode, StateRole, Storage};
 use rafthttp_sidecar::Client;
 use serde_json::json;
 use slog::Logger;
@@ -15,12 +15,18 @@ use crate::{Result, parse};
 /// raft-rs sends a heartbeat after 2 of them, and holds an election after 20 to 40.
 const TICK: Duration = Duration::from_millis(50);
 pub const TIMEOUT: Duration = Duration::from_secs(5);
+/// Raft gives a transfer up after one election timeout. The sidecar waits longer, 5 s by default.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 /// There is a snapshot after so many entries. A follower that is a tenth of them behind needs none.
 const SNAPSHOT_EVERY: u64 = 1000;
 
 pub enum Event {
     /// The client has something for the node.
     Arrived,
+    /// The sidecar shuts down.
+    Draining,
+    /// SIGTERM or Ctrl-C.
+    Signal,
     /// A method with a path, and a body.
     Request(String, String, Sender<Result<String>>),
 }
@@ -61,12 +67,19 @@ impl Store {
 
     pub fn run(mut self, events: &Receiver<Event>) -> Result<()> {
         let mut next = Instant::now() + TICK;
+        let mut exit_by = None;
         loop {
+            let leader = self.node.raft.leader_id;
             let first = events.recv_timeout(next.saturating_duration_since(Instant::now())).ok();
             // What has come meanwhile shares one write to the disk.
             for event in first.into_iter().chain(events.try_iter()) {
                 match event {
                     Event::Arrived => self.client.deliver(&mut self.node)?,
+                    Event::Draining => _ = self.hand_over(),
+                    Event::Signal if exit_by.is_none() && self.hand_over() => {
+                        exit_by = Some(Instant::now() + HAND_OVER_TIMEOUT);
+                    }
+                    Event::Signal => return Ok(()),
                     Event::Request(what, body, result) => {
                         let id = rand::random::<[u8; 8]>().to_vec();
                         match self.ask(id.clone(), &what, body) {
@@ -84,7 +97,27 @@ impl Store {
             if self.node.has_ready() {
                 self.ready()?;
             }
+            let raft = &self.node.raft;
+            if leader != INVALID_ID && leader != raft.leader_id {
+                // What was on its way to the old leader may be lost.
+                self.waiting.clear();
+            }
+            let is_replaced = ![INVALID_ID, raft.id].contains(&raft.leader_id);
+            if exit_by.is_some_and(|deadline| is_replaced || Instant::now() >= deadline) {
+                return Ok(());
+            }
         }
+    }
+
+    /// Begins to transfer the leadership to the responding follower with the longest log, so that the others need not wait
+    /// for an election timeout when this member goes away. Returns false if it does not lead, or has no such follower.
+    fn hand_over(&mut self) -> bool {
+        let raft = &self.node.raft;
+        let followers = raft.prs().iter().filter(|(id, each)| **id != raft.id && each.state == ProgressState::Replicate);
+        let best = followers.max_by_key(|(_, each)| each.matched).map(|(id, _)| *id);
+        let Some(successor) = best.filter(|_| raft.state == StateRole::Leader) else { return false };
+        self.node.transfer_leader(successor);
+        true
     }
 
     fn ready(&mut self) -> Result<()> {

@@ -5,7 +5,7 @@ metadata:
 spec:
   template:
     spec:
-      containers:
+      initContainers:
         - name: sidecar
           env:
             - name: RAFTHTTP_LISTEN_PEER_URLS

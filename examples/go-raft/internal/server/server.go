@@ -9,8 +9,10 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"os/signal"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"rafthttp.dev/sidecar"
 )
@@ -78,11 +80,21 @@ func (do Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, text)
 }
 
-// Serve serves clients, with a handler for each pattern of http.ServeMux, until that fails.
+// Serve serves clients, with a handler for each pattern of http.ServeMux. It returns nil on SIGTERM or Ctrl-C, and goes on
+// serving until the process ends. A second signal ends the process at once.
 func Serve(address string, handlers map[string]Handler) error {
 	mux := http.NewServeMux()
 	for pattern, handler := range handlers {
 		mux.Handle(pattern, handler)
 	}
-	return http.ListenAndServe(address, mux)
+	signalled, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+	defer stop()
+	failed := make(chan error, 1)
+	go func() { failed <- http.ListenAndServe(address, mux) }()
+	select {
+	case err := <-failed:
+		return err
+	case <-signalled.Done():
+		return nil
+	}
 }

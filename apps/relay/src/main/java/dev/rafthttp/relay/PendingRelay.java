@@ -34,6 +34,16 @@ public final class PendingRelay implements Service {
     }
 
     @Override
+    public void drain() {
+        relay.ifPresent(Relay::drain);
+    }
+
+    @Override
+    public boolean isAttached() {
+        return relay.filter(Relay::isAttached).isPresent();
+    }
+
+    @Override
     public Duration grace() {
         return grace;
     }

@@ -168,6 +168,17 @@ public final class Relay implements Service {
     }
 
     @Override
+    public void drain() {
+        health.drain();
+        log.draining(grace());
+    }
+
+    @Override
+    public boolean isAttached() {
+        return proxies.isAnyLinkAttached();
+    }
+
+    @Override
     public Duration grace() {
         return options.shutdownGrace();
     }

@@ -103,8 +103,9 @@ final class RelayApi extends Handler.Abstract {
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
             case Protocol.VERSION_PATH -> Json.get(request, response, callback, version);
             case MEMBERS -> Json.get(request, response, callback, members());
-            // The API opens after all frontends, so it is ready whenever it is healthy.
-            case Health.PATH, "/readyz" -> health.handle(request, response, callback);
+            case Health.PATH -> health.handle(request, response, callback);
+            // The API opens after all frontends, so nothing can be missing.
+            case "/readyz" -> health.handleReady(request, response, callback, Optional.empty());
             default -> {
                 return false;
             }

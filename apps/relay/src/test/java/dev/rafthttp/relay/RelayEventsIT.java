@@ -1,6 +1,7 @@
 package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import dev.rafthttp.Dialect;
@@ -44,6 +45,7 @@ class RelayEventsIT {
     @TempDir
     private Path folder;
 
+    private Relay relay;
     private URI api = Relays.freeUrl();
 
     @AfterEach
@@ -54,7 +56,7 @@ class RelayEventsIT {
     }
 
     private void startRelay(Topology topology, RelayMember... members) {
-        Relay relay = new Relay(
+        relay = new Relay(
                 new LogNames(),
                 new RelayOptions(
                         topology,
@@ -108,6 +110,24 @@ class RelayEventsIT {
                         .header("Content-Type", "application/json")
                         .build(),
                 BodyHandlers.ofString());
+    }
+
+    @Test
+    void shouldStayAttachedButNotReadyWhileItDrainsUntilTheMemberLeaves() throws Exception {
+        startRelayOfBoth();
+        startMember(Relays.A, targets.get(Relays.A));
+        EventReader events = events("");
+        JettyRaftTransport b = startMember(Relays.B, targets.get(Relays.B));
+        events.await("lane-attached");
+
+        relay.drain();
+
+        events.await("draining", "\"graceSeconds\":2.0");
+        assertThat(ask("GET", "/readyz", "").statusCode()).isEqualTo(503);
+        assertThat(ask("GET", "/healthz", "").statusCode()).isEqualTo(200);
+        assertThat(relay.isAttached()).isTrue();
+        b.close();
+        await().until(() -> !relay.isAttached());
     }
 
     @Test

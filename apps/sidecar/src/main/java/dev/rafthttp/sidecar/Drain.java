@@ -5,8 +5,7 @@ import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.snapshots.OutgoingSnapshots;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,10 +16,14 @@ final class Drain {
     /** How often to look: no event says that the last queue is empty. */
     private static final long LOOK_EVERY_MILLIS = 10;
 
+    /** What the last messages get of the grace period, even if the node has used all of it. */
+    private static final Duration MIN_FLUSH = Duration.ofSeconds(1);
+
     private final RaftTransport transport;
     private final NodeInbox inbox;
     private final NodeLink link;
     private final OutgoingSnapshots snapshots;
+    private OptionalLong beganNanos = OptionalLong.empty();
 
     Drain(RaftTransport transport, NodeInbox inbox, NodeLink link, OutgoingSnapshots snapshots) {
         this.transport = transport;
@@ -29,13 +32,19 @@ final class Drain {
         this.snapshots = snapshots;
     }
 
+    /** Starts the grace period before {@link #await} is called. */
+    void begin() {
+        beganNanos = OptionalLong.of(System.nanoTime());
+    }
+
     /**
-     * Returns when nothing is left, or the time has passed. In the second case it logs what is given up, and reports
+     * Returns when nothing is left, or the grace period is over. Then it logs what is given up, and reports
      * snapshots as failed.
      */
-    void await(Duration longest) {
-        long end = System.nanoTime() + longest.toNanos();
-        CountDownLatch never = new CountDownLatch(1);
+    void await(Duration grace) {
+        long now = System.nanoTime();
+        long left = grace.toNanos() - (now - beganNanos.orElse(now));
+        long end = now + Math.max(left, Math.min(grace.toNanos(), MIN_FLUSH.toNanos()));
         try {
             while (!isDone()) {
                 if (System.nanoTime() - end >= 0) {
@@ -47,7 +56,7 @@ final class Drain {
                     snapshots.giveUp();
                     return;
                 }
-                boolean ignored = never.await(LOOK_EVERY_MILLIS, TimeUnit.MILLISECONDS);
+                Thread.sleep(LOOK_EVERY_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -23,6 +23,7 @@ import dev.rafthttp.sidecar.messages.PostedMessages;
 import dev.rafthttp.sidecar.peers.PeersApi;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
 import dev.rafthttp.sidecar.status.NodeStatus;
+import java.util.Optional;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
@@ -119,18 +120,9 @@ public final class NodeApi extends Handler.Wrapper {
      * opens this API.
      */
     private void ready(Request request, Response response, Callback callback) {
-        if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
-            return;
-        }
-        if (link.isAttached()) {
-            Json.respond(response, callback, HttpStatus.OK_200, Json.ok());
-        } else {
-            Json.error(
-                    response,
-                    callback,
-                    HttpStatus.SERVICE_UNAVAILABLE_503,
-                    "no node is attached: expected " + link.expected());
-        }
+        Optional<String> missing =
+                link.isAttached() ? Optional.empty() : Optional.of("no node is attached: expected " + link.expected());
+        health.handleReady(request, response, callback, missing);
     }
 
     private void messages(Request request, Response response, Callback callback) {
@@ -145,6 +137,7 @@ public final class NodeApi extends Handler.Wrapper {
     }
 
     private void post(Request request, Response response, Callback callback) {
+        outgoing.track(request);
         PostedMessages posted = new PostedMessages(outgoing, request, response, callback);
         if (outgoing.isClosing()) {
             posted.refuse(HttpStatus.SERVICE_UNAVAILABLE_503, "the sidecar is closing: expected no more messages");

@@ -61,6 +61,7 @@ public final class Sidecar implements Service {
     private final Tap tap;
     private final RaftObserver raft;
     private final PrometheusMetrics metrics = new PrometheusMetrics();
+    private final EventLog log = new EventLog();
     private final EventsApi events;
     private final ReceivedSnapshots snapshotStore;
     private final Peers peers;
@@ -88,7 +89,6 @@ public final class Sidecar implements Service {
         this.options = options;
         inbox = new NodeInbox(options.limits().heap().queueBytes());
         folders = new Folders("the sidecar of member " + options.member());
-        EventLog log = new EventLog();
         safety = new SafetyWatch(options.experiment(), log);
         tap = new Tap(safety::saw);
         raft = new RaftObserver(Optional.of(options.member()));
@@ -237,6 +237,19 @@ public final class Sidecar implements Service {
         } catch (UncheckedIOException e) {
             throw new CannotRunException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    @Override
+    public void drain() {
+        drain.begin();
+        health.drain();
+        log.draining(grace());
+    }
+
+    /** A node that has exited may have left its last messages in a post that is not read to its end yet. */
+    @Override
+    public boolean isAttached() {
+        return link.isAttached() || outgoing.hasOpenPosts();
     }
 
     @Override

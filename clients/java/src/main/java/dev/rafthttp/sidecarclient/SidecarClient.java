@@ -61,7 +61,7 @@ public final class SidecarClient implements AutoCloseable {
         GroupInbox groups = new GroupInbox(builder.callback, groupThread, OutgoingQueue.MAX_BYTES);
         sender = new SidecarSender(sidecar, reports);
         snapshots = new SidecarSnapshots(http, reports);
-        events = new SidecarEvents(sidecar, reports, builder.callback, builder.progress);
+        events = new SidecarEvents(sidecar, reports, builder.callback, builder.progress, builder.draining);
         AtomicBoolean isRefused = new AtomicBoolean();
         Consumer<WrongSidecarException> refused = cause -> {
             if (isRefused.compareAndSet(false, true)) {
@@ -246,6 +246,7 @@ public final class SidecarClient implements AutoCloseable {
         private Optional<Supplier<String>> token = Optional.empty();
         private Optional<TrustedCa> trusted = Optional.empty();
         private Consumer<SnapshotEvent> progress = event -> {};
+        private Runnable draining = () -> {};
         private Consumer<WrongSidecarException> refused =
                 cause -> LOG.error("nothing is sent or read: {}", cause.getMessage());
 
@@ -311,6 +312,16 @@ public final class SidecarClient implements AutoCloseable {
         /** Sets what is told the progress of snapshots, about once per second, on the thread of the events. It must not block. */
         public Builder snapshotProgress(Consumer<SnapshotEvent> told) {
             progress = told;
+            return this;
+        }
+
+        /**
+         * Sets what runs when the sidecar begins to shut down. It carries messages until this client is closed or its
+         * grace period ends, so a leader should transfer its leadership now. Runs on the thread of the events, again if
+         * the client reconnects meanwhile, and must not block.
+         */
+        public Builder draining(Runnable listener) {
+            draining = listener;
             return this;
         }
 

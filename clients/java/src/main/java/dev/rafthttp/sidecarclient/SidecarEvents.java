@@ -35,6 +35,7 @@ final class SidecarEvents implements LongRequest.Attempt {
     private final GroupReports groups;
     private final RaftCallback callback;
     private final Consumer<SnapshotEvent> progress;
+    private final Runnable draining;
     private final Set<MemberId> active = ConcurrentHashMap.newKeySet();
 
     // Owned by the request's thread.
@@ -46,11 +47,13 @@ final class SidecarEvents implements LongRequest.Attempt {
             OwnSidecar sidecar,
             GroupReports groups,
             RaftCallback callback,
-            Consumer<SnapshotEvent> progress) {
+            Consumer<SnapshotEvent> progress,
+            Runnable draining) {
         this.sidecar = sidecar;
         this.groups = groups;
         this.callback = callback;
         this.progress = progress;
+        this.draining = draining;
     }
 
     /** Whether the sidecar reaches a peer. Any thread. */
@@ -95,6 +98,7 @@ final class SidecarEvents implements LongRequest.Attempt {
                 progress.accept(SnapshotEvent.of(true, data));
             }
             case "snapshot-receiving" -> progress.accept(SnapshotEvent.of(false, data));
+            case "draining" -> draining.run();
             case "peer-active" -> active.add(peer(data));
             case "peer-inactive" -> active.remove(peer(data));
             case "member-removed" ->

@@ -308,10 +308,15 @@ class SidecarClientTest {
                         event: member-removed
                         data: {"member":"a","toldBy":"b","reason":"no more"}
 
+                        id: 1-8
+                        event: draining
+                        data: {"graceSeconds":5.0}
+
                         """);
 
-        await().atMost(LIMIT).until(() -> raft.reports.size() == 3);
-        assertThat(raft.reports).containsExactlyInAnyOrder("unreachable b", "snapshot d FAILURE", "removed no more");
+        await().atMost(LIMIT).until(() -> raft.reports.size() == 4);
+        assertThat(raft.reports)
+                .containsExactlyInAnyOrder("draining", "unreachable b", "snapshot d FAILURE", "removed no more");
         assertThat(client.isReachable(B)).isFalse();
         assertThat(client.isReachable(C)).isTrue();
     }
@@ -429,6 +434,7 @@ class SidecarClientTest {
         SidecarClient client = SidecarClient.builder(address, ScriptedSidecar.MEMBER, ScriptedSidecar.CLUSTER, raft)
                 .token("secret")
                 .refused(refused::add)
+                .draining(() -> raft.reports.add("draining"))
                 .build();
         // Before the sidecar.
         running.add(0, client);

@@ -11,7 +11,13 @@ public interface Service extends AutoCloseable {
      */
     void start();
 
-    /** How long {@link #close} may take. */
+    /** Announces the shutdown: reports not ready, emits the event {@code draining}, and goes on carrying messages. */
+    void drain();
+
+    /** Whether a Raft node or etcd member is connected, and may still need its messages carried. */
+    boolean isAttached();
+
+    /** How long a node may stay attached after {@link #drain}, and how long {@link #close} may take. */
     Duration grace();
 
     @Override

@@ -3,12 +3,14 @@ package dev.rafthttp.admin.events;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.json.Documents;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,7 +38,7 @@ public final class EventLog {
     // The next three are guarded by this.
     private final List<Buffer> buffers = new ArrayList<>();
     private Position end = Position.START;
-    private @Nullable Event announced;
+    private final Map<String, Event> announced = new LinkedHashMap<>();
 
     private volatile Runnable listener = () -> {};
 
@@ -78,6 +80,8 @@ public final class EventLog {
      */
     public record Page(long missed, List<Event> events, Position end) {}
 
+    private record Draining(double graceSeconds) {}
+
     /** The first event of every response. */
     private record Run(String run, Instant started, Optional<String> previousRun) {}
 
@@ -111,7 +115,7 @@ public final class EventLog {
             add(kind, kind, data);
         }
 
-        /** Adds an event that every later response repeats directly after the run. A newer one replaces it. */
+        /** Adds an event that every later response repeats directly after the run. A newer one of its kind replaces it. */
         public void announce(String kind, Object data) {
             EventLog.this.add(this, kind, kind, data, true);
         }
@@ -165,10 +169,15 @@ public final class EventLog {
             Event event = new Event(end, isCounted, kind, line);
             buffer.keep(subject, event);
             if (isAnnounced) {
-                announced = event;
+                announced.put(kind, event);
             }
         }
         listener.run();
+    }
+
+    /** Announces that this process shuts down within a grace period. */
+    public void draining(Duration grace) {
+        keepingAll(1).announce("draining", new Draining(grace.toMillis() / 1000.0));
     }
 
     /** Sets what is called after each event, on the event's thread. It must not block. */
@@ -196,9 +205,9 @@ public final class EventLog {
         return new Page(end.counted() - seen.counted() - kept, some, end);
     }
 
-    /** The event that every response repeats after the run, if there is one. */
-    synchronized Optional<Event> announced() {
-        return Optional.ofNullable(announced);
+    /** The events that every response repeats after the run. */
+    synchronized List<Event> announced() {
+        return List.copyOf(announced.values());
     }
 
     /** The ID of this run. */

@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Writes the events that one reader has not seen yet as server-sent events. The first event names the run. If there is
- * an announced event, it is the second. Belongs to the thread that writes the response.
+ * Writes the events that one reader has not seen yet as server-sent events. The first event names the run. Announced
+ * events follow it. Belongs to the thread that writes the response.
  */
 public final class EventPages implements PagedResponse.Pages {
     private final EventLog log;
@@ -41,9 +41,9 @@ public final class EventPages implements PagedResponse.Pages {
 
     private void begin(StringBuilder page) {
         append(page, seen, "run", log.runData(previousRun));
-        log.announced()
+        log.announced().stream()
                 .filter(event -> !event.at().isBehind(seen))
-                .ifPresent(event -> append(page, seen, event.kind(), event.data()));
+                .forEach(event -> append(page, seen, event.kind(), event.data()));
     }
 
     /** @param at the position of a reader that has seen this event */

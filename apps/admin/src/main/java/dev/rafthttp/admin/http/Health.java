@@ -2,6 +2,7 @@ package dev.rafthttp.admin.http;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -39,6 +40,8 @@ public final class Health implements AutoCloseable {
     /** How many tasks each thread has been given since it last ran one. */
     private final Map<String, Integer> pending = new ConcurrentHashMap<>();
 
+    private volatile boolean draining;
+
     /** @param threads by a description; asked at each tick, and must not block */
     public Health(Supplier<Map<String, Executor>> threads) {
         this.threads = threads;
@@ -71,7 +74,26 @@ public final class Health implements AutoCloseable {
                 .toList();
     }
 
-    /** Handles a request. */
+    /** Makes the process report not ready from now on. */
+    public void drain() {
+        draining = true;
+    }
+
+    /**
+     * Handles {@code GET /readyz}.
+     *
+     * @param missing why the process is not ready, apart from a shutdown
+     */
+    public void handleReady(Request request, Response response, Callback callback, Optional<String> missing) {
+        Optional<String> reason = draining ? Optional.of("shutting down") : missing;
+        if (reason.isEmpty()) {
+            handle(request, response, callback);
+        } else if (Json.isAllowed(request, response, callback, "GET", "HEAD")) {
+            Json.error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, reason.get());
+        }
+    }
+
+    /** Handles {@code GET /healthz}. */
     public void handle(Request request, Response response, Callback callback) {
         List<String> stuck = stuck();
         if (stuck.isEmpty()) {

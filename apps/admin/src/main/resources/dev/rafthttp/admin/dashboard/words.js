@@ -129,6 +129,7 @@ const SENTENCES = {
     const what = `Snapshot to ${name(e.peer)}: ${bytes(e.bytes)}`;
     return e.state === "failed" ? ["bad", `${what}, failed: ${e.error}`] : ["", `${what}, ${e.state}`];
   },
+  draining: (e) => ["warn", `Shutting down within ${e.graceSeconds} s`],
   "member-removed": (e, name) => ["bad", `${name(e.member)} has been removed: ${e.reason}`],
   "member-added": (e) => ["", `${e.name} was added`],
   "member-updated": (e) => ["", `${e.name} was changed`],

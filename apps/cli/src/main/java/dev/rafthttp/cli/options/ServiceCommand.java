@@ -15,6 +15,8 @@ import picocli.CommandLine.Mixin;
 public abstract class ServiceCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceCommand.class);
 
+    private static final long POLL_MILLIS = 10;
+
     private final ValidationErrors errors;
     private final CountDownLatch stop;
 
@@ -51,10 +53,20 @@ public abstract class ServiceCommand implements Callable<Integer> {
             service.start();
             Systemd.notifyReady();
             stop.await();
-            LOG.info(
-                    "told to stop; requests and messages in progress may take {} ms to finish",
-                    service.grace().toMillis());
+            drain(service);
         }
         return 0;
+    }
+
+    /** A node that got the signal too needs its messages carried while it transfers its leadership. */
+    private static void drain(Service service) throws InterruptedException {
+        LOG.info(
+                "shutting down when the node has detached, in {} ms at the latest; a second signal exits at once",
+                service.grace().toMillis());
+        long deadline = System.nanoTime() + service.grace().toNanos();
+        service.drain();
+        while (service.isAttached() && System.nanoTime() - deadline < 0) {
+            Thread.sleep(POLL_MILLIS);
+        }
     }
 }

@@ -1,15 +1,19 @@
 package dev.rafthttp.cli.options;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
-/** Ends the process on SIGTERM and Ctrl-C: in order, but within a deadline. */
+/** Ends the process on SIGTERM and Ctrl-C: in order, but within a deadline. A second signal ends it at once. */
 public final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
@@ -20,7 +24,7 @@ public final class Shutdown {
 
     private Shutdown() {}
 
-    /** Sets the deadline for a service. It may use its grace period twice: to drain its queues, and to close. */
+    /** Sets the deadline for a service. It may use its grace period twice: to drain, and to close. */
     static void allow(Duration grace) {
         deadline = grace.multipliedBy(2).plus(MARGIN);
     }
@@ -34,6 +38,37 @@ public final class Shutdown {
      */
     public static void onSignal(Runnable stop, CompletableFuture<Integer> status) {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> endInOrder(stop, status), "shutdown"));
+        AtomicBoolean signalled = new AtomicBoolean();
+        Map.of("INT", 130, "TERM", 143)
+                .forEach((signal, conventionalStatus) -> handle(signal, () -> {
+                    if (signalled.getAndSet(true)) {
+                        Runtime.getRuntime().halt(conventionalStatus);
+                    }
+                    System.exit(conventionalStatus);
+                }));
+    }
+
+    /**
+     * A shutdown hook sees only the first signal, so this uses {@code sun.misc.Signal}, which the JDK keeps for lack of
+     * a replacement (JEP 260). It goes by reflection because javac's warning about that class cannot be suppressed.
+     */
+    private static void handle(String name, Runnable action) {
+        try {
+            Class<?> signal = Class.forName("sun.misc.Signal");
+            Class<?> handler = Class.forName("sun.misc.SignalHandler");
+            InvocationHandler invocation = (self, method, args) -> {
+                if (!method.getName().equals("handle")) {
+                    return method.invoke(action, args);
+                }
+                action.run();
+                return null;
+            };
+            Object proxy = Proxy.newProxyInstance(handler.getClassLoader(), new Class<?>[] {handler}, invocation);
+            signal.getMethod("handle", signal, handler)
+                    .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
+        } catch (ReflectiveOperationException e) {
+            LOG.warn("this JVM lets no handler see SIG{}, so a second signal will not end the process", name, e);
+        }
     }
 
     private static void endInOrder(Runnable stop, CompletableFuture<Integer> status) {

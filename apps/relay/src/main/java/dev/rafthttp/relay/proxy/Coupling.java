@@ -73,7 +73,7 @@ final class Coupling {
     private long reopenings;
     private Duration redial = REDIAL;
     private boolean closed;
-    private boolean attached;
+    private volatile boolean attached;
     private @Nullable Throwable end;
 
     /** The response to the next offer of a source; null for the usual one. */
@@ -125,6 +125,11 @@ final class Coupling {
         this.sink = sink;
         this.timer = timer;
         this.listener = listener;
+    }
+
+    /** Whether both halves are open. Any thread. */
+    boolean isAttached() {
+        return attached;
     }
 
     /** Begins to dial the sink, if the relay dials it. Call once. */

@@ -131,6 +131,10 @@ final class Couplings {
         }
     }
 
+    boolean isAnyAttached() {
+        return couplings.values().stream().anyMatch(Coupling::isAttached);
+    }
+
     private Coupling coupling(Link link) {
         return couplings.computeIfAbsent(link, any -> {
             SourceEnd source = new SourceEnd(link);

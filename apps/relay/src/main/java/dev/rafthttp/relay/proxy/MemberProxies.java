@@ -254,6 +254,11 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
+    /** Whether a stream to or from a member behind this relay carries messages now. */
+    public boolean isAnyLinkAttached() {
+        return couplings.isAnyAttached();
+    }
+
     /** The member proxies of all members, in the order of the members' IDs. */
     public List<MemberProxy> all() {
         return new ArrayList<>(proxies.values());

@@ -14,6 +14,8 @@ import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import dev.rafthttp.spi.relay.StreamControl;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the node's messages to its peers, after checking them. Any thread. */
@@ -26,6 +28,7 @@ public final class Outgoing {
     private final MessageRules rules;
     private final UnsentMessages unsent;
     private final PostMemory posted;
+    private final AtomicInteger openPosts = new AtomicInteger();
     private volatile boolean closing;
 
     /**
@@ -141,6 +144,17 @@ public final class Outgoing {
     /** Shows the tap a message that is sent with its data, on a connection of its own. */
     public void sending(Routed routed) {
         tap.saw(routed);
+    }
+
+    /** Counts a post of the node until it is complete. */
+    public void track(Request post) {
+        openPosts.incrementAndGet();
+        Request.addCompletionListener(post, failure -> openPosts.decrementAndGet());
+    }
+
+    /** Whether the body of a post may still bring messages. */
+    public boolean hasOpenPosts() {
+        return openPosts.get() > 0;
     }
 
     public boolean isClosing() {

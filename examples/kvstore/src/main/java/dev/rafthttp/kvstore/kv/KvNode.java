@@ -22,6 +22,7 @@ import io.microraft.report.RaftLogStats;
 import io.microraft.report.RaftNodeReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -72,6 +73,9 @@ public final class KvNode implements KvStore, AutoCloseable {
     private final KvStateMachine map = new KvStateMachine();
     private volatile int snapshotInstalls;
     private volatile long snapshotIndex;
+
+    /** The last transfer of leadership. Guarded by this. */
+    private CompletableFuture<Void> transfer = CompletableFuture.completedFuture(null);
 
     /**
      * Creates a member, without starting it. It continues with the state on the disk.
@@ -159,6 +163,33 @@ public final class KvNode implements KvStore, AutoCloseable {
         return raft.getTerm().getLeaderEndpoint() instanceof MemberEndpoint leader
                 ? Optional.of(leader.id())
                 : Optional.empty();
+    }
+
+    /**
+     * Hands the leadership to the reachable follower with the longest log, so that the others need not wait for an
+     * election timeout when this member goes away. Does nothing on a follower.
+     *
+     * @return completed within {@value #LEADER_TIMEOUT_SECONDS} s, also if the transfer fails
+     */
+    public synchronized CompletableFuture<Void> transferLeadership() {
+        if (transfer.isDone() && isLeader()) {
+            transfer = beginTransfer();
+        }
+        return transfer;
+    }
+
+    private CompletableFuture<Void> beginTransfer() {
+        return result(raft::getReport)
+                .thenCompose(report -> report.getLog().getFollowerMatchIndices().entrySet().stream()
+                        .filter(follower -> link.isReachable(((MemberEndpoint) follower.getKey()).id()))
+                        .max(Map.Entry.comparingByValue())
+                        .map(best -> raft.transferLeadership(best.getKey()).thenRun(() -> {}))
+                        .orElseGet(() -> CompletableFuture.completedFuture(null)))
+                .orTimeout(LEADER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .exceptionally(failure -> {
+                    LOG.warn("member {} did not transfer its leadership: {}", id(), failure.toString());
+                    return null;
+                });
     }
 
     /** Whether the link to the peers works. */

@@ -95,10 +95,15 @@ final class NodeProcess implements AutoCloseable {
     private PeerLink link(RaftCallback callback) {
         SidecarClient.Builder client = SidecarClient.builder(
                         options.sidecar(), options.member(), options.group().id(), callback)
-                .refused(this::refused);
+                .refused(this::refused)
+                .draining(this::sidecarDraining);
         options.tokenFile().ifPresent(client::tokenFile);
         options.trustedCaFile().ifPresent(client::trusting);
         return new SidecarLink(client.build());
+    }
+
+    private void sidecarDraining() {
+        var unused = node.transferLeadership();
     }
 
     private void refused(WrongSidecarException wrong) {
@@ -119,6 +124,7 @@ final class NodeProcess implements AutoCloseable {
     @Override
     public void close() {
         server.close();
+        node.transferLeadership().join();
         node.close();
         disk.close();
     }

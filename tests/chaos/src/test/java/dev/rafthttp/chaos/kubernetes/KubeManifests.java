@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * All resources of one kustomization, and what a cluster would make of them.
@@ -56,7 +57,7 @@ record KubeManifests(String name, List<HasMetadata> resources) {
     }
 
     Container container(String wanted) {
-        return pod().getContainers().stream()
+        return Stream.concat(pod().getInitContainers().stream(), pod().getContainers().stream())
                 .filter(container -> container.getName().equals(wanted))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(name + " has no container " + wanted));

@@ -105,6 +105,13 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
+    void shouldStopTheNodeBeforeItsSidecar(KubeManifests manifests) {
+        assertThat(manifests.pod().getContainers()).extracting(Container::getName).containsExactly("node");
+        assertThat(manifests.container("sidecar").getRestartPolicy()).isEqualTo("Always");
+    }
+
+    @ParameterizedTest
+    @MethodSource("all")
     void shouldSetOnlyValuesThatTheSidecarTakes(KubeManifests manifests) {
         for (String pod : manifests.podNames()) {
             assertThat(errors(manifests.environment("sidecar", pod)))

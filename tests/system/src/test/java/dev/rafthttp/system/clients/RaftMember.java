@@ -135,6 +135,13 @@ final class RaftMember implements AutoCloseable {
         node = Command.of(command).start(folder.resolve("node.log"));
     }
 
+    /** Sends SIGTERM to both processes at the same time, and returns their exit statuses. */
+    List<Integer> terminate() {
+        List<ChildProcess> both = List.of(Objects.requireNonNull(sidecar), Objects.requireNonNull(node));
+        both.forEach(each -> each.process().destroy());
+        return both.stream().map(each -> each.awaitExit(PATIENCE)).toList();
+    }
+
     void killNode() {
         if (node != null) {
             node.kill();

@@ -3,6 +3,8 @@ package dev.rafthttp.system.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,6 +92,43 @@ abstract class RaftStoreChecks {
                 .contains(
                         "passed    order", "passed    reconnect", "passed    peers", "passed    removal", ", 0 failed,");
         assertThat(tried.awaitEnd()).isEqualTo(REMOVED);
+    }
+
+    @Test
+    void shouldLoseNoAcknowledgedWriteWhenEachLeaderIsSignalledTogetherWithItsSidecar() throws Exception {
+        for (String id : List.of("1", "2", "3")) {
+            members.add(new RaftMember(id, folder));
+        }
+        for (RaftMember member : members) {
+            member.startSidecar();
+            member.startNode(program, urls());
+        }
+        members.forEach(member -> member.get("PUT", "/kv/started", ""));
+
+        Writers writers = new Writers(members);
+        try (writers) {
+            for (RaftMember member : members) {
+                // The worst case: each is the leader when its turn comes.
+                await("leadership of " + member).atMost(RaftMember.PATIENCE).until(() -> {
+                    member.get("PUT", "/leader/" + member.id(), "");
+                    return member.leader().equals(member.id());
+                });
+                writers.awaitProgress();
+                assertThat(member.terminate()).containsExactly(0, 0);
+                assertThat(Files.readString(folder.resolve(member.id()).resolve("node.log")))
+                        .contains("MsgTimeoutNow");
+                writers.awaitProgress();
+                member.startSidecar();
+                member.startNode(program, urls());
+                member.get("PUT", "/kv/restarted", "");
+            }
+        }
+
+        System.out.println("rolling restart of " + program.getFileName() + ": " + writers);
+        for (RaftMember member : members) {
+            JsonObject keys = JsonParser.parseString(member.get("GET", "/kv/", "")).getAsJsonObject();
+            assertThat(writers.acknowledged()).allMatch(keys::has);
+        }
     }
 
     private void catchUpBySnapshot() throws IOException {

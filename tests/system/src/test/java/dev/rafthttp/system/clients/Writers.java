@@ -1,0 +1,74 @@
+package dev.rafthttp.system.clients;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** One client per member that writes new keys, and the longest time in which the cluster acknowledged none. */
+final class Writers implements AutoCloseable {
+    private static final long INTERVAL_MILLIS = 5;
+
+    private final ScheduledExecutorService threads;
+    private final AtomicLong keys = new AtomicLong();
+
+    // Guarded by this.
+    private final List<String> acknowledged = new ArrayList<>();
+    private long lastNanos;
+    private long longestPauseNanos;
+
+    Writers(List<RaftMember> members) {
+        threads = Executors.newScheduledThreadPool(members.size());
+        for (RaftMember member : members) {
+            var unused = threads.scheduleWithFixedDelay(() -> write(member), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void write(RaftMember member) {
+        String key = "key-" + keys.incrementAndGet();
+        try {
+            if (member.ask("PUT", "/kv/" + key, "value").statusCode() == 200) {
+                acknowledge(key);
+            }
+        } catch (IOException memberIsDown) {
+            // Not acknowledged, so it may be lost.
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void acknowledge(String key) {
+        long now = System.nanoTime();
+        if (!acknowledged.isEmpty()) {
+            longestPauseNanos = Math.max(longestPauseNanos, now - lastNanos);
+        }
+        lastNanos = now;
+        acknowledged.add(key);
+    }
+
+    synchronized List<String> acknowledged() {
+        return List.copyOf(acknowledged);
+    }
+
+    /** Returns after 50 further writes. */
+    void awaitProgress() {
+        int before = acknowledged().size();
+        await("writes").atMost(RaftMember.PATIENCE).until(() -> acknowledged().size() >= before + 50);
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+
+    @Override
+    public synchronized String toString() {
+        return acknowledged.size() + " acknowledged writes, longest pause "
+                + TimeUnit.NANOSECONDS.toMillis(longestPauseNanos) + " ms";
+    }
+}
