@@ -1,21 +1,15 @@
 package dev.rafthttp.resilience;
 
+import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,9 +18,7 @@ import java.util.regex.Pattern;
 final class HttpProxy implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("\r\nContent-Length: (\\d+)");
 
-    private final ServerSocket listener = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
-    private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+    private final SocketServer listener = SocketServer.bind(0);
 
     volatile URI target;
     volatile int maxBodyBytes = 1_000_000;
@@ -56,49 +48,29 @@ final class HttpProxy implements AutoCloseable {
         REFUSED
     }
 
-    HttpProxy(URI target, Chunked chunked) throws IOException {
+    HttpProxy(URI target, Chunked chunked) {
         this.target = target;
         this.chunked = chunked;
-        threads.execute(this::accept);
+        listener.start(this::serve);
     }
 
     URI url() {
-        return URI.create("http://127.0.0.1:" + listener.getLocalPort());
+        return listener.url();
     }
 
-    private void accept() {
-        try {
-            while (true) {
-                Socket client = listener.accept();
-                open.add(client);
-                threads.execute(() -> serve(client));
-            }
-        } catch (IOException | RejectedExecutionException closed) {
-            // The test is over.
-        }
-    }
-
-    private void serve(Socket client) {
+    private void serve(Socket client) throws IOException {
         URI url = target;
         try (client;
                 Socket server = new Socket(url.getHost(), url.getPort())) {
-            client.setTcpNoDelay(true);
-            server.setTcpNoDelay(true);
-            threads.execute(() -> passResponses(server, client));
+            listener.fork(server, responses -> {
+                try (client) {
+                    responses.getInputStream().transferTo(client.getOutputStream());
+                }
+            });
             InputStream in = new BufferedInputStream(client.getInputStream());
             while (true) {
                 passRequest(in, server.getOutputStream(), client.getOutputStream());
             }
-        } catch (IOException | RejectedExecutionException closed) {
-            open.remove(client);
-        }
-    }
-
-    private void passResponses(Socket server, Socket client) {
-        try (client) {
-            server.getInputStream().transferTo(client.getOutputStream());
-        } catch (IOException closed) {
-            open.remove(client);
         }
     }
 
@@ -163,11 +135,7 @@ final class HttpProxy implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         listener.close();
-        threads.shutdown();
-        for (Socket socket : open) {
-            socket.close();
-        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Lane;
+import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,17 +15,14 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ServerSocketFactory;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import org.awaitility.Awaitility;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A peer on a loopback socket that responds to requests with the bytes its script says. Without a script a stream is
@@ -41,15 +39,13 @@ final class ScriptedPeer implements AutoCloseable {
     static final String SNAPSHOT = "POST /raft/snapshot";
     static final String PROBE = "GET /raft/probing";
 
-    private final ServerSocket server;
+    private final SocketServer server;
     private final Map<String, Script> scripts = new ConcurrentHashMap<>();
-    private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private final List<ReceivedHeaders> requests = new CopyOnWriteArrayList<>();
     private final Map<Lane, Queue<ScriptedStream>> streams =
             Map.of(Lane.MSGAPP, new ConcurrentLinkedQueue<>(), Lane.MESSAGE, new ConcurrentLinkedQueue<>());
     private final Map<Lane, Queue<ScriptedResponse>> responses =
             Map.of(Lane.MSGAPP, new ConcurrentLinkedQueue<>(), Lane.MESSAGE, new ConcurrentLinkedQueue<>());
-    private final List<Throwable> errors = new CopyOnWriteArrayList<>();
     private final AtomicInteger accepted = new AtomicInteger();
     private final AtomicInteger serving = new AtomicInteger();
     private final AtomicInteger handshakes = new AtomicInteger();
@@ -65,7 +61,7 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     private ScriptedPeer(ServerSocket server) {
-        this.server = server;
+        this.server = new SocketServer(server);
     }
 
     /** One that accepts connections. */
@@ -76,7 +72,7 @@ final class ScriptedPeer implements AutoCloseable {
     /** The same on a socket of this kind, such as one of TLS. */
     static ScriptedPeer listening(ServerSocketFactory sockets) throws IOException {
         ScriptedPeer peer = new ScriptedPeer(sockets.createServerSocket(0, 50, InetAddress.getLoopbackAddress()));
-        peer.start("scripted-peer", peer::accept);
+        peer.server.start(peer::serve);
         return peer;
     }
 
@@ -130,8 +126,7 @@ final class ScriptedPeer implements AutoCloseable {
     }
 
     URI url() {
-        return URI.create(
-                (server instanceof SSLServerSocket ? "https" : "http") + "://127.0.0.1:" + server.getLocalPort());
+        return server.url();
     }
 
     /** Waits for a stream that was accepted, the oldest that was not waited for yet. */
@@ -170,12 +165,12 @@ final class ScriptedPeer implements AutoCloseable {
 
     /** How many connections neither end has closed. */
     int open() {
-        return open.size();
+        return server.connections().size();
     }
 
     /** Breaks all open connections, as a crash would. */
     void cut() {
-        for (Socket socket : open) {
+        for (Socket socket : server.connections()) {
             try {
                 if (!socket.isClosed()) {
                     socket.setSoLinger(true, 0);
@@ -184,7 +179,7 @@ final class ScriptedPeer implements AutoCloseable {
             } catch (IOException e) {
                 // Its own thread may have closed it already.
                 if (!socket.isClosed()) {
-                    errors.add(e);
+                    throw new UncheckedIOException(e);
                 }
             }
         }
@@ -198,24 +193,9 @@ final class ScriptedPeer implements AutoCloseable {
         return queue;
     }
 
-    private void accept() {
-        try {
-            while (true) {
-                Socket socket = server.accept();
-                accepted.incrementAndGet();
-                open.add(socket);
-                start("scripted-peer-connection", () -> serve(socket));
-            }
-        } catch (IOException closed) {
-            if (!server.isClosed()) {
-                errors.add(closed);
-            }
-        }
-    }
-
     private void serve(Socket socket) {
+        accepted.incrementAndGet();
         try (socket) {
-            socket.setTcpNoDelay(true);
             if (socket instanceof SSLSocket tls) {
                 tls.startHandshake();
                 handshakes.incrementAndGet();
@@ -234,10 +214,8 @@ final class ScriptedPeer implements AutoCloseable {
             }
         } catch (SocketException | SSLException closedByEitherEnd) {
             // As scripted, or as tested.
-        } catch (IOException | RuntimeException e) {
-            errors.add(e);
-        } finally {
-            open.remove(socket);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -257,24 +235,10 @@ final class ScriptedPeer implements AutoCloseable {
         };
     }
 
-    private void start(String name, Runnable task) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        thread.start();
-    }
-
     /** Closes everything, and says what went wrong in the scripts. */
     @Override
     public void close() {
-        try {
-            server.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
         cut();
-        @Nullable Throwable first = errors.isEmpty() ? null : errors.get(0);
-        if (first != null) {
-            throw new AssertionError("the scripted peer failed", first);
-        }
+        server.close();
     }
 }

@@ -1,17 +1,13 @@
 package dev.rafthttp.interop;
 
+import dev.rafthttp.testkit.SocketServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -19,11 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * connection has a thread.
  */
 final class EvilMember implements AutoCloseable {
-    private final ServerSocket server;
+    private final SocketServer server;
     private final String version;
     private final String cluster;
     private final byte[] stream;
-    private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
     private final AtomicInteger served = new AtomicInteger();
 
     /**
@@ -36,18 +31,8 @@ final class EvilMember implements AutoCloseable {
         this.version = version;
         this.cluster = cluster;
         this.stream = stream.clone();
-        try {
-            server = new ServerSocket(url.getPort(), 0, InetAddress.getByName(url.getHost()));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        start(this::accept);
-    }
-
-    private static void start(Runnable task) {
-        Thread thread = new Thread(task, "evil-member");
-        thread.setDaemon(true);
-        thread.start();
+        server = SocketServer.bind(url.getPort());
+        server.start(this::respond);
     }
 
     /** How many stream requests it has responded to. */
@@ -55,48 +40,29 @@ final class EvilMember implements AutoCloseable {
         return served.get();
     }
 
-    private void accept() {
-        while (!server.isClosed()) {
-            try {
-                Socket connection = server.accept();
-                connections.add(connection);
-                start(() -> respond(connection));
-            } catch (IOException closed) {
-                return;
-            }
+    private void respond(Socket connection) throws IOException {
+        BufferedReader in =
+                new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
+        String request = in.readLine();
+        if (request == null || !request.startsWith("GET /raft/stream/")) {
+            connection.close();
+            return;
         }
-    }
-
-    private void respond(Socket connection) {
-        try {
-            BufferedReader in =
-                    new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
-            String request = in.readLine();
-            if (request == null || !request.startsWith("GET /raft/stream/")) {
-                connection.close();
-                return;
-            }
-            OutputStream out = connection.getOutputStream();
-            out.write(("HTTP/1.1 200 OK\r\nX-Server-Version: " + version + "\r\nX-Etcd-Cluster-ID: " + cluster
-                            + "\r\nConnection: close\r\n\r\n")
-                    .getBytes(StandardCharsets.US_ASCII));
-            if (request.startsWith("GET /raft/stream/msgapp")) {
-                out.write(stream);
-                served.incrementAndGet();
-            }
-            while (in.readLine() != null) {
-                // Until the other end has had enough.
-            }
-        } catch (IOException gone) {
-            // As it should be.
+        OutputStream out = connection.getOutputStream();
+        out.write(("HTTP/1.1 200 OK\r\nX-Server-Version: " + version + "\r\nX-Etcd-Cluster-ID: " + cluster
+                        + "\r\nConnection: close\r\n\r\n")
+                .getBytes(StandardCharsets.US_ASCII));
+        if (request.startsWith("GET /raft/stream/msgapp")) {
+            out.write(stream);
+            served.incrementAndGet();
+        }
+        while (in.readLine() != null) {
+            // Until the other end has had enough.
         }
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         server.close();
-        for (Socket each : connections) {
-            each.close();
-        }
     }
 }

@@ -6,11 +6,10 @@ import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Headers;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.testkit.SocketServer;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -22,8 +21,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -45,8 +42,7 @@ public final class SimulatedMember implements AutoCloseable {
     private final long id;
     private final long writer;
     private final String cluster;
-    private final ServerSocket server;
-    private final ExecutorService threads = Executors.newCachedThreadPool(SimulatedMember::daemon);
+    private final SocketServer server;
     private final BlockingQueue<PulledFeed> askedForMsgApps = new LinkedBlockingQueue<>();
     private final BlockingQueue<PulledFeed> askedForMessages = new LinkedBlockingQueue<>();
     private final Consumer<byte[]> arrivals;
@@ -56,62 +52,30 @@ public final class SimulatedMember implements AutoCloseable {
     private final CompletableFuture<Boolean> hasBlocks = new CompletableFuture<>();
     private volatile boolean picksBlocks;
 
-    /** Connections that are served, to be closed at the end. */
-    private final ConcurrentLinkedQueue<HttpConnection> connections = new ConcurrentLinkedQueue<>();
-
     /**
      * @param id of the member that is simulated
      * @param writer the member that writes what comes here
      * @param arrivals is given each message, empty for a link heartbeat, in the order of each connection. Any thread
      */
-    SimulatedMember(int port, long id, long writer, long cluster, Consumer<byte[]> arrivals) throws IOException {
+    SimulatedMember(int port, long id, long writer, long cluster, Consumer<byte[]> arrivals) {
         this.id = id;
         this.writer = writer;
         this.arrivals = arrivals;
         this.cluster = Long.toHexString(cluster);
-        this.server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
-        threads.execute(this::accept);
-    }
-
-    private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "simulated-member");
-        thread.setDaemon(true);
-        return thread;
-    }
-
-    private void accept() {
-        while (!server.isClosed()) {
-            try {
-                Socket socket = server.accept();
-                threads.execute(() -> serve(socket));
-            } catch (IOException closed) {
-                return;
-            }
-        }
+        this.server = SocketServer.bind(port);
+        server.start(this::serve);
     }
 
     /** Serves a connection until the implementation, or a case that has taken its stream, closes it. */
-    private void serve(Socket socket) {
+    private void serve(Socket socket) throws IOException, InterruptedException {
         try {
             HttpConnection connection = new HttpConnection(socket);
-            connections.add(connection);
             while (respond(connection, connection.readHeaders())) {
                 // The next request.
             }
-        } catch (IOException | ArithmeticException | IllegalArgumentException gone) {
-            // The implementation closed the connection, or sent something unreadable. The cases check whether it may.
-            close(socket);
-        } catch (InterruptedException closing) {
-            close(socket);
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private static void close(Socket socket) {
-        try {
+        } catch (ArithmeticException | IllegalArgumentException unreadable) {
+            // The cases that expect these bytes fail.
             socket.close();
-        } catch (IOException e) {
-            throw new IllegalStateException("cannot close " + socket, e);
         }
     }
 
@@ -264,16 +228,12 @@ public final class SimulatedMember implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public void close() {
         server.close();
-        threads.shutdownNow();
-        for (HttpConnection connection : connections) {
-            connection.close();
-        }
     }
 
     @Override
     public String toString() {
-        return "simulated member " + Long.toHexString(id) + " at " + server.getLocalSocketAddress();
+        return "simulated member " + Long.toHexString(id) + " at " + server.url();
     }
 }
