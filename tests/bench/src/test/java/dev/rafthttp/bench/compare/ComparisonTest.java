@@ -67,7 +67,7 @@ class ComparisonTest {
 
         assertThatThrownBy(() -> comparison.add("go-3.4", List.of("LOST 3 messages")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("go-3.4 printed no p50")
+                .hasMessageContaining("go-3.4 printed no MB/s")
                 .hasMessageContaining("LOST 3 messages");
     }
 
