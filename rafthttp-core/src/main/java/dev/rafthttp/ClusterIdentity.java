@@ -1,6 +1,5 @@
 package dev.rafthttp;
 
-import dev.rafthttp.internal.util.PeerUrls;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,6 @@
 package dev.rafthttp;
 
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.SnapshotSource;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;

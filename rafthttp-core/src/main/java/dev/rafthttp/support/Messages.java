@@ -3,16 +3,37 @@ package dev.rafthttp.support;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.raftpb.Message;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Measures and parses Raft messages as the transport does, for programs that must bound their own memory. A limit on
- * encoded bytes alone does not protect the heap: an entry of two bytes becomes an object of sixty. Thread-safe.
+ * Validates, measures and parses Raft messages as the transport does, for programs that accept them from elsewhere. A
+ * limit on encoded bytes alone does not protect the heap: an entry of two bytes becomes an object of sixty.
+ * Thread-safe.
  */
 public final class Messages {
     private Messages() {}
+
+    /**
+     * Applies the rules by which a peer would drop a message: its type must not be local to Raft, and outside of a
+     * group its {@code from} must be the sender, unless Raft forwards that type. Unknown types pass.
+     *
+     * @param group the message's group, or {@link Envelope#NO_GROUP}
+     * @param isRemoved whether a member has been removed from the cluster
+     * @return why the message must not be sent; null if it may
+     */
+    public static @Nullable DropReason validate(
+            Message message, long group, MemberId sender, Predicate<MemberId> isRemoved) {
+        MessageRules rules = new MessageRules(sender, isRemoved, true);
+        return group == Envelope.NO_GROUP ? rules.checkSent(message) : rules.checkSentInGroup(message);
+    }
 
     /** An upper estimate of the heap that a message occupies, in bytes. */
     public static long heapBytes(Message message) {

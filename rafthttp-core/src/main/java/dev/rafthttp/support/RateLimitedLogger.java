@@ -24,12 +24,14 @@ public final class RateLimitedLogger {
      * Logs a warning unless one was logged in the last 5 s. The line ends with the number of suppressed warnings.
      *
      * @param format with SLF4J's placeholders. A last argument that is a {@link Throwable} is logged as the cause
+     * @return whether it was logged
      */
-    public void warn(String format, @Nullable Object... arguments) {
+    public boolean warn(String format, @Nullable Object... arguments) {
         long suppressed = limiter.acquire();
         if (suppressed >= 0) {
             FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
             log.warn("{}; {} more since the last such line", line.getMessage(), suppressed, line.getThrowable());
         }
+        return suppressed >= 0;
     }
 }

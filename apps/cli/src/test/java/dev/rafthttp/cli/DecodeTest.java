@@ -4,12 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import com.google.protobuf.ByteString;
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.internal.codec.BlockEncoder;
-import dev.rafthttp.internal.codec.FrameBuffer;
-import dev.rafthttp.internal.codec.GroupEncoder;
-import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.fixture.StreamBodies;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Checkout;
@@ -18,7 +14,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -338,11 +332,7 @@ class DecodeTest {
                 .setFrom(1)
                 .setTo(2)
                 .build();
-        FrameBuffer frames = new FrameBuffer();
-        GroupEncoder encoder = new GroupEncoder(new MessageEncoder(), 16);
-        LongStream.of(7, 8, 7, 8).forEach(group -> encoder.encode(group, heartbeat, frames));
-        encoder.flush(frames);
-        Path body = Files.write(folder.resolve("body"), frames.toBytes());
+        Path body = Files.write(folder.resolve("body"), StreamBodies.inGroups(heartbeat, 7, 8, 7, 8));
 
         assertThat(run("decode", "--stream=message", "--extensions=groups", "--remote=a", "--local=b", body.toString()))
                 .isZero();
@@ -370,18 +360,11 @@ class DecodeTest {
     }
 
     private static List<byte[]> blocks(String name, String extensions, int blockBytes) throws IOException {
-        byte[] frames = Files.readAllBytes(Path.of(golden(name)));
-        boolean compresses = extensions.contains("zstd");
-        List<byte[]> blocks = new ArrayList<>();
-        try (BlockEncoder encoder = new BlockEncoder(
-                extensions.contains("crc32c"), compresses ? Optional.of(new ZstdCompression()) : Optional.empty())) {
-            for (int at = 0; at < frames.length; at += blockBytes) {
-                ByteBuffer piece = ByteBuffer.wrap(frames, at, Math.min(blockBytes, frames.length - at));
-                blocks.add(
-                        ByteString.copyFrom(encoder.encode(piece, compresses)).toByteArray());
-            }
-        }
-        return blocks;
+        return StreamBodies.blocks(
+                Files.readAllBytes(Path.of(golden(name))),
+                blockBytes,
+                extensions.contains("crc32c"),
+                extensions.contains("zstd") ? Optional.of(new ZstdCompression()) : Optional.empty());
     }
 
     private Path write(String name, List<byte[]> pieces) throws IOException {

@@ -13,7 +13,6 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
@@ -96,7 +95,7 @@ public final class NodeApi extends Handler.Wrapper {
             case SafetyWatch.PATH -> safety.handle(request, response, callback);
             case "/v1/status" -> Json.get(request, response, callback, status.whole(RefusalLog.counts(request)));
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
-            case Protocol.VERSION_PATH -> Json.get(request, response, callback, version);
+            case "/version" -> Json.get(request, response, callback, version);
             case Health.PATH -> health.handle(request, response, callback);
             case "/readyz" -> ready(request, response, callback);
             default -> {

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.events.EventLog;
@@ -16,7 +17,6 @@ import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.state.Folders;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
 import dev.rafthttp.sidecar.messages.DroppedGroups;

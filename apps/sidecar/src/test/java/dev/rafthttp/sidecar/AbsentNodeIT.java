@@ -11,7 +11,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
@@ -90,9 +89,9 @@ class AbsentNodeIT extends SidecarFixture {
         Socket socket = new Socket(peerB.getHost(), peerB.getPort());
         running.add(0, socket);
         socket.setSoTimeout((int) LIMIT.toMillis());
-        String headers = "POST " + path + " HTTP/1.1\r\nHost: b\r\n" + Protocol.SERVER_FROM + ": " + peer(from) + "\r\n"
-                + Protocol.RAFT_TO + ": b\r\n" + Protocol.CLUSTER_ID + ": cafe\r\n" + Protocol.SERVER_VERSION
-                + ": 3.6.0\r\n" + Protocol.MIN_CLUSTER_VERSION + ": 3.0.0\r\nContent-Type: " + Protocol.PROTOBUF
+        String headers = "POST " + path + " HTTP/1.1\r\nHost: b\r\nX-Server-From: " + peer(from) + "\r\n"
+                + "X-Raft-To: b\r\nX-Etcd-Cluster-ID: cafe\r\nX-Server-Version"
+                + ": 3.6.0\r\nX-Min-Cluster-Version: 3.0.0\r\nContent-Type: application/protobuf"
                 + "\r\n" + framing + "\r\n\r\n";
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         all.writeBytes(headers.getBytes(StandardCharsets.US_ASCII));
@@ -110,7 +109,7 @@ class AbsentNodeIT extends SidecarFixture {
     }
 
     private Socket stream(int from, Lane lane, byte[] frames) throws IOException {
-        String path = lane == Lane.MSGAPP ? Protocol.PUSH_MSGAPP_PATH : Protocol.PUSH_MESSAGE_PATH;
+        String path = lane == Lane.MSGAPP ? "/raft/stream/msgappv2" : "/raft/stream/message";
         return send(from, path, "Transfer-Encoding: chunked", chunk(frames));
     }
 
@@ -175,7 +174,7 @@ class AbsentNodeIT extends SidecarFixture {
         for (int i = 0; i < POSTS; i++) {
             // Of all peers in turn, since no peer may have that many connections.
             byte[] posted = message(i % PEERS, MessageType.MsgVote).toByteArray();
-            posts.add(send(i % PEERS, Protocol.PIPELINE_PATH, "Content-Length: " + posted.length, posted));
+            posts.add(send(i % PEERS, "/raft", "Content-Length: " + posted.length, posted));
         }
         int held = 2 * PEERS + POSTS;
         await().atMost(PATIENCE).until(() -> node().get("backpressured").getAsInt() == held);
@@ -187,7 +186,7 @@ class AbsentNodeIT extends SidecarFixture {
             // The headers, and acknowledgements again and again: one chunk of them has 13 bytes.
             assertThat(each.getInputStream().readNBytes(400)).hasSize(400);
         }
-        assertThat(get(peerB.resolve(Protocol.PROBING_PATH)).statusCode()).isEqualTo(200);
+        assertThat(get(peerB.resolve("/raft/probing")).statusCode()).isEqualTo(200);
         assertThat(get(nodeB.resolve("/healthz")).statusCode()).isEqualTo(200);
         assertThat(json(ask(
                                 "POST",

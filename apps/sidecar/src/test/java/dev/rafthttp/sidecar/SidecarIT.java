@@ -9,7 +9,6 @@ import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -127,10 +126,10 @@ class SidecarIT extends SidecarFixture {
         postUntilReceived(frames(2, 2));
         HttpResponse<String> posted = http.send(
                 HttpRequest.newBuilder(peerB.resolve("/raft"))
-                        .header(Protocol.CLUSTER_ID, "cafe")
-                        .header(Protocol.SERVER_FROM, Sidecars.A.toString())
-                        .header(Protocol.SERVER_VERSION, "3.6.0")
-                        .header(Protocol.MIN_CLUSTER_VERSION, "3.0.0")
+                        .header("X-Etcd-Cluster-ID", "cafe")
+                        .header("X-Server-From", Sidecars.A.toString())
+                        .header("X-Server-Version", "3.6.0")
+                        .header("X-Min-Cluster-Version", "3.0.0")
                         .header("Content-Type", "application/protobuf")
                         .POST(HttpRequest.BodyPublishers.ofByteArray(new byte[maxPost + 1]))
                         .build(),

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
+import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import java.io.DataInputStream;
@@ -131,16 +131,15 @@ class SidecarTlsIT extends SidecarFixture {
         startA();
         // Trusts the CA, so that it is the sidecar that refuses.
         PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
-        SSLContext context = TlsMaterial.load(PeerTls.mutual(
+        SSLContext context = TlsContexts.load(PeerTls.mutual(
                         untrusted.certFile(),
                         untrusted.keyFile(),
-                        filesA.trustedCaFile().orElseThrow()))
-                .newContext();
+                        filesA.trustedCaFile().orElseThrow()));
         HttpRequest request =
                 HttpRequest.newBuilder(secureA.resolve("/raft/probing")).build();
 
         assertThat(send(context, request)).isEmpty();
-        assertThat(send(TlsMaterial.load(filesA).newContext(), request)).contains(200);
+        assertThat(send(TlsContexts.load(filesA), request)).contains(200);
 
         await().untilAsserted(() -> assertThat(handshakes.warnings())
                 .anySatisfy(line -> assertThat(line).contains("comes from the CA \"CN=other\", which is not trusted")));
@@ -150,7 +149,7 @@ class SidecarTlsIT extends SidecarFixture {
     void shouldTellHowManyRequestsCameInTheNameOfAPeerWithoutItsCertificate() throws Exception {
         startA();
         SSLContext other =
-                TlsMaterial.load(ca.mutual(folder, "other", "192.0.2.9")).newContext();
+                TlsContexts.load(ca.mutual(folder, "other", "192.0.2.9"));
         HttpRequest request = HttpRequest.newBuilder(secureA.resolve("/raft"))
                 .header("X-Server-From", "b")
                 .header("X-Etcd-Cluster-ID", "cafe")
@@ -218,7 +217,7 @@ class SidecarTlsIT extends SidecarFixture {
 
     private X509Certificate shownByA() throws Exception {
         try (SSLSocket socket = (SSLSocket)
-                TlsMaterial.load(filesA).newContext().getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
+                TlsContexts.load(filesA).getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }
     }

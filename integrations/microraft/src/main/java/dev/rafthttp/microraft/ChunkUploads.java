@@ -1,9 +1,9 @@
 package dev.rafthttp.microraft;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.SnapshotSource;
 import io.microraft.RaftEndpoint;
 import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.message.InstallSnapshotRequest;

@@ -10,17 +10,14 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.capture.CaptureDecoder;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Compression.Compressor;
 import dev.rafthttp.spi.Compression.Decompressor;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.KubernetesCorpus;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -265,21 +262,27 @@ class CompressedStreamsIT {
 
     private static List<Message> corpus(int bytes) throws IOException {
         List<Message> messages = new ArrayList<>();
-        try (InputStream stream = new ZstdInputStream(KubernetesCorpus.openCompressed());
-                FrameDecoder decoder = new MsgAppV2Decoder(
-                        KubernetesCorpus.FOLLOWER,
-                        KubernetesCorpus.LEADER,
-                        FrameLimits.DEFAULT,
-                        MemoryBudget.unlimited())) {
-            decoder.decode(ByteBuffer.wrap(stream.readNBytes(bytes)), new FrameSink() {
-                @Override
-                public boolean message(Message message, int encodedBytes) {
-                    return messages.add(message);
-                }
+        CaptureDecoder.Listener collector = new CaptureDecoder.Listener() {
+            @Override
+            public void message(long offset, long size, long group, Message message) {
+                messages.add(message);
+            }
 
-                @Override
-                public void linkHeartbeat() {}
-            });
+            @Override
+            public void linkHeartbeat(long offset, long size) {}
+
+            @Override
+            public void snapshotData(long offset, long size) {}
+        };
+        try (InputStream stream = new ZstdInputStream(KubernetesCorpus.openCompressed());
+                CaptureDecoder decoder = CaptureDecoder.ofStream(
+                        StreamType.MSGAPP,
+                        KubernetesCorpus.LEADER,
+                        KubernetesCorpus.FOLLOWER,
+                        List.of(),
+                        Optional.empty(),
+                        collector)) {
+            decoder.decode(ByteBuffer.wrap(stream.readNBytes(bytes)));
         }
         return messages;
     }

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.spi.SnapshotSource;
+import dev.rafthttp.SnapshotSource;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;

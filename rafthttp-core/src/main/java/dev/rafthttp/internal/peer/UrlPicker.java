@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.internal.util.PeerUrls;
+import dev.rafthttp.PeerUrls;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
-import dev.rafthttp.spi.SnapshotSource;
+import dev.rafthttp.SnapshotSource;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,12 +2,12 @@ package dev.rafthttp.internal.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.spi.SnapshotSource;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;

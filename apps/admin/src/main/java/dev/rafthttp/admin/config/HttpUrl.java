@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.internal.util.PeerUrls;
-import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.PeerUrls;
+import dev.rafthttp.UrlHost;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;

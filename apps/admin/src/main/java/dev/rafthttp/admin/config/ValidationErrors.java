@@ -1,6 +1,5 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.internal.util.LogText;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -43,7 +42,7 @@ public final class ValidationErrors {
 
     /** Whatever a value holds, an error is one line. */
     private void keep(String error) {
-        lines.add(LogText.oneLine(error));
+        lines.add(Terminal.oneLine(error));
     }
 
     /** Whether there has been no error so far. */

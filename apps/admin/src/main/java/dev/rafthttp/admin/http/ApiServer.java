@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.sidecarclient.protocol.SidecarAddress;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
@@ -160,9 +161,9 @@ public final class ApiServer implements AutoCloseable {
     private Listener tcp(HttpConnectionFactory connections) {
         // No acceptor thread: with one, the port would stay bound for a moment after the server has stopped.
         ServerConnector connector = new ServerConnector(jetty, 0, 1, connections);
-        HostPort address = new HostPort(listen.getRawAuthority());
-        connector.setHost(address.getHost());
-        connector.setPort(address.getPort());
+        UrlHost address = UrlHost.of(listen);
+        connector.setHost(address.name());
+        connector.setPort(address.port());
         connector.setAcceptQueueSize(BACKLOG);
         connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
         jetty.addConnector(connector);

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.UrlHost;
 import java.net.URI;
 import java.util.Locale;
 import java.util.Set;
@@ -10,7 +11,6 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.HostPort;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,8 +47,7 @@ final class WebGuard extends Handler.Wrapper {
 
     /** For an API on loopback. Its clients use its own host name, or a name of loopback. */
     static WebGuard onLoopback(URI listen, Handler api) {
-        String host = new HostPort(listen.getRawAuthority()).getHost();
-        return new WebGuard(api, true, origins(listen), lower(host));
+        return new WebGuard(api, true, origins(listen), lower(UrlHost.of(listen).name()));
     }
 
     /** For an API with a token. Its clients may use any host name. */

@@ -3,11 +3,11 @@ package dev.rafthttp.admin.json;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import java.nio.ByteBuffer;
@@ -98,7 +98,7 @@ public final class MessageJson {
             Matcher hex = HEX_ID.matcher(text);
             String hint = name.equals("member") && hex.matches() ? "; " + decimalHint(hex.group(1)) : "";
             throw new IllegalArgumentException(
-                    "not a message of a group: \"" + name + "\" is " + LogText.quoted(text)
+                    "not a message of a group: \"" + name + "\" is " + abbreviated(text)
                             + ": expected a decimal number below 2^64" + hint,
                     e);
         }
@@ -160,5 +160,10 @@ public final class MessageJson {
     public static String decimalHint(String hex) {
         return "IDs are decimal in a JSON message: for member " + hex + ", write "
                 + Long.toUnsignedString(Long.parseUnsignedLong(hex, 16));
+    }
+
+    /** A value of the client's for an error, as a JSON string of limited length. */
+    private static JsonPrimitive abbreviated(String text) {
+        return new JsonPrimitive(text.length() > 64 ? text.substring(0, 64) + "…" : text);
     }
 }

@@ -7,6 +7,11 @@ import java.util.List;
 public final class MessageText {
     private MessageText() {}
 
+    /** A blank and {@code of group 7}; empty for no group. */
+    public static String ofGroup(long group) {
+        return Documents.group(group).map(" of group "::concat).orElse("");
+    }
+
     /**
      * A line with from, to, type, term, index, entries, bytes and commit. IDs are in hexadecimal, and {@code -} means
      * none.

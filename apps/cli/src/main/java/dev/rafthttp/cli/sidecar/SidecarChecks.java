@@ -2,7 +2,9 @@ package dev.rafthttp.cli.sidecar;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUrls;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.HttpUrl;
@@ -14,8 +16,6 @@ import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.LimitOptions;
 import dev.rafthttp.cli.options.MemberOptions;
 import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.internal.util.PeerUrls;
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.snapshots.SourceDirectory;

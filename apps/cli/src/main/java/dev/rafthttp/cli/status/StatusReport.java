@@ -2,12 +2,12 @@ package dev.rafthttp.cli.status;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
+import dev.rafthttp.admin.config.Terminal;
 import dev.rafthttp.cli.status.Status.Election;
 import dev.rafthttp.cli.status.Status.Follower;
 import dev.rafthttp.cli.status.Status.Lane;
 import dev.rafthttp.cli.status.Status.Quorum;
 import dev.rafthttp.cli.tap.MemberNames;
-import dev.rafthttp.internal.util.LogText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -50,7 +50,7 @@ final class StatusReport {
 
     List<String> problems() {
         return status.problems().stream()
-                .map(problem -> LogText.oneLine(problem.message()))
+                .map(problem -> Terminal.oneLine(problem.message()))
                 .toList();
     }
 

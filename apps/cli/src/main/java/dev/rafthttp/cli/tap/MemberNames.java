@@ -2,7 +2,7 @@ package dev.rafthttp.cli.tap;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.admin.config.Terminal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +34,7 @@ public record MemberNames(Map<String, String> byId) {
     private void add(JsonObject member, String idField) {
         String id = member.get(idField).getAsString();
         String name = member.has("name") ? member.get("name").getAsString() : "";
-        byId.put(id, name.isEmpty() ? id : LogText.oneLine(name));
+        byId.put(id, name.isEmpty() ? id : Terminal.oneLine(name));
     }
 
     /** The name of a member, or else its ID. */

@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.discovery;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.UrlHost;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.SnapshotSource;
 import java.util.concurrent.CompletionStage;
 
 /** The way on which the snapshots of the member beside the relay reach another relay as resumable uploads. Any thread. */

@@ -2,10 +2,10 @@ package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.http.BodySource;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.SnapshotSource;
 import dev.rafthttp.spi.relay.RefusalResponse;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpStatus;

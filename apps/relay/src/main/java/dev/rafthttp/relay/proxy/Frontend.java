@@ -1,12 +1,12 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.server.PlainErrors;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsReloader;
-import dev.rafthttp.internal.util.UrlHost;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.relay.threads.RelayThreads;
 import java.io.IOException;

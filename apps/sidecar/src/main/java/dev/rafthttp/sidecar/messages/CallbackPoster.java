@@ -1,14 +1,13 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.internal.client.connector.AnyHostClient;
-import dev.rafthttp.internal.util.Buffers;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.sidecarclient.protocol.LocalConnector;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.support.RateLimitedLogger;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -50,17 +49,23 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
     /** A post takes no further message once it has this size. Large enough to amortize the round trip. */
     private static final int BATCH_BYTES = 64 << 10;
 
+    /** By default Jetty collects the headers of a response until the heap is full. */
+    private static final int MAX_HEADER_BYTES = 8 << 10;
+
     private final URI url;
     private final NodeInbox inbox;
     private final long timeoutMillis;
     private final Optional<TokenFile> token;
     private final HttpClient http;
-    private final LogLimiter warnings = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(CallbackPoster.class);
     private final AtomicBoolean posting = new AtomicBoolean(true);
     private volatile boolean attached;
     private volatile boolean closed;
 
-    /** Whether the current outage has been logged. Belongs to the owner of the post. */
+    // Belong to the owner of the post.
+    private final NodeFrameEncoder frames = new NodeFrameEncoder();
+
+    /** Whether the current outage has been logged. */
     private boolean warned;
 
     /**
@@ -79,7 +84,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         this.timeoutMillis = timeoutMillis;
         this.token = token;
         ClientConnector connector = new LocalConnector(trusted);
-        http = new AnyHostClient(new HttpClientTransportOverHTTP(connector));
+        http = new HttpClient(new HttpClientTransportOverHTTP(connector));
     }
 
     @Override
@@ -88,6 +93,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         http.setMaxConnectionsPerDestination(1);
         http.setIdleTimeout(timeoutMillis);
         http.setFollowRedirects(false);
+        http.setMaxResponseHeadersSize(MAX_HEADER_BYTES);
         try {
             http.start();
         } catch (Exception e) {
@@ -147,12 +153,21 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
 
     private void post(List<Envelope> messages) {
         int count = messages.size();
-        ByteBuffer body = ByteBuffer.wrap(NodeFrames.toBytes(messages));
-        http.POST(url)
+        frames.clear();
+        messages.forEach(frames::add);
+        List<ByteBuffer> body = new ArrayList<>();
+        for (ByteBuffer next = frames.next(); next != null; next = frames.next()) {
+            body.add(next);
+        }
+        // Jetty rejects a URL whose host has an underscore, as containers have, but accepts that host by itself.
+        UrlHost host = UrlHost.of(url);
+        String target = url.getRawPath() + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
+        http.POST(url.getScheme() + "://localhost" + (host.port() < 0 ? "" : ":" + host.port()) + target)
+                .host(host.name())
                 .timeout(timeoutMillis, TimeUnit.MILLISECONDS)
                 .headers(headers ->
                         token.ifPresent(file -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + file.get())))
-                .body(new ByteBufferRequestContent(FrameBatch.CONTENT_TYPE, Buffers.split(body)))
+                .body(new ByteBufferRequestContent(FrameBatch.CONTENT_TYPE, body))
                 .send(result -> completed(result, count));
     }
 
@@ -176,9 +191,8 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
         if (closed) {
             return;
         }
-        if (!warned && warnings.acquire() >= 0) {
-            warned = true;
-            LOG.warn(
+        if (!warned) {
+            warned = warnings.warn(
                     "a post of {} messages to the node at {} failed: {}; further messages wait until it accepts a post",
                     messages,
                     url,

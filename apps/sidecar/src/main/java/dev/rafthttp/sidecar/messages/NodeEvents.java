@@ -9,7 +9,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.Documents;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.admin.json.MessageText;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -81,7 +81,7 @@ public final class NodeEvents {
         MemberId peer = snapshot.peer();
         long group = snapshot.group();
         long replica = snapshot.message().getTo();
-        LOG.info("snapshot{} to peer {}: {}", LogText.ofGroup(group), names.shown(peer), status);
+        LOG.info("snapshot{} to peer {}: {}", MessageText.ofGroup(group), names.shown(peer), status);
         Optional<String> inGroup = Documents.group(group);
         snapshots.add(
                 "snapshot-status",
@@ -139,7 +139,7 @@ public final class NodeEvents {
 
     /** A snapshot is arriving from a peer. */
     public void snapshotReceiving(MemberId peer, long group, JsonObject data) {
-        progress.add("snapshot-receiving", peer + LogText.ofGroup(group), data);
+        progress.add("snapshot-receiving", peer + MessageText.ofGroup(group), data);
     }
 
     /** Messages of the node were dropped, all for the same reason. */

@@ -8,11 +8,11 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.support.Messages;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.server.Request;
@@ -25,7 +25,6 @@ public final class Outgoing {
     private final Tap tap;
     private final RaftObserver raft;
     private final MemberId member;
-    private final MessageRules rules;
     private final UnsentMessages unsent;
     private final PostMemory posted;
     private final AtomicInteger openPosts = new AtomicInteger();
@@ -51,7 +50,6 @@ public final class Outgoing {
         this.tap = tap;
         this.raft = raft;
         this.member = member;
-        this.rules = new MessageRules(member, peers::isRemoved, true);
         this.unsent = new UnsentMessages(events);
         this.posted = new PostMemory(receiveBytes / 2);
     }
@@ -75,8 +73,7 @@ public final class Outgoing {
 
     /** Why a message may not be sent; null if it may. */
     public @Nullable DropReason check(Routed routed) {
-        Message message = routed.message();
-        @Nullable DropReason reason = routed.isInGroup() ? rules.checkSentInGroup(message) : rules.checkSent(message);
+        @Nullable DropReason reason = Messages.validate(routed.message(), routed.group(), member, peers::isRemoved);
         return reason == null && !peers.isPeer(routed.to()) ? DropReason.UNKNOWN_PEER : reason;
     }
 

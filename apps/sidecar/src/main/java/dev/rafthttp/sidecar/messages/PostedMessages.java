@@ -8,10 +8,10 @@ import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import dev.rafthttp.support.RateLimitedLogger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,8 +22,6 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Counts the messages of one {@code POST /v1/messages}, and responds to it. Belongs to the thread that reads the body.
@@ -33,9 +31,7 @@ import org.slf4j.LoggerFactory;
  * would begin.
  */
 public final class PostedMessages {
-    private static final Logger LOG = LoggerFactory.getLogger(PostedMessages.class);
-
-    private static final LogLimiter SHORTAGES = new LogLimiter(System::nanoTime);
+    private static final RateLimitedLogger SHORTAGES = new RateLimitedLogger(PostedMessages.class);
 
     private final Outgoing outgoing;
     private final Request request;
@@ -80,7 +76,7 @@ public final class PostedMessages {
             dropped++;
             reasons.computeIfAbsent(
                     "not_queued",
-                    any -> "the queue" + LogText.ofGroup(message.group()) + " to member "
+                    any -> "the queue" + MessageText.ofGroup(message.group()) + " to member "
                             + Long.toHexString(message.to())
                             + " is full, or that member cannot be"
                             + " reached; its lanes in GET /v1/status count which");
@@ -142,14 +138,10 @@ public final class PostedMessages {
      * Responds that there is no memory for a message. The caller has released what was collected of it.
      */
     void refuseForMemory(long offset, MemoryLimitException cause) {
-        long suppressed = SHORTAGES.acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "memory limit exceeded in the heap of {} bytes for a message of the node: {}; {} more since the last such line",
-                    Runtime.getRuntime().maxMemory(),
-                    cause.getMessage(),
-                    suppressed);
-        }
+        SHORTAGES.warn(
+                "memory limit exceeded in the heap of {} bytes for a message of the node: {}",
+                Runtime.getRuntime().maxMemory(),
+                cause.getMessage());
         refuse(
                 HttpStatus.SERVICE_UNAVAILABLE_503,
                 "the message at offset " + offset + " exceeds the memory limit in the heap of "

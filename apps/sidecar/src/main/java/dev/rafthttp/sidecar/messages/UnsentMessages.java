@@ -1,34 +1,29 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.Repeated;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.Routed;
-import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.internal.util.LogText;
+import dev.rafthttp.support.RateLimitedLogger;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.util.thread.Scheduler;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Counts the node's messages that were not sent because a rule forbids it or because their peer is unknown. They are
  * also logged, and reported to the node as events. Any thread.
  */
 public final class UnsentMessages {
-    private static final Logger LOG = LoggerFactory.getLogger(UnsentMessages.class);
-
-    private static final long TOLD_EVERY_MILLIS = 1_000;
+    private static final long EVENT_INTERVAL_MILLIS = 1_000;
 
     private final Repeated<DropReason, Routed> dropped;
 
     /** One limiter per reason, so that one error of the node does not hide another. */
-    private final Map<DropReason, LogLimiter> logs = new EnumMap<>(DropReason.class);
+    private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
 
     /** The data of an event. Type, group and the members from and to are those of the last message. */
     private record Dropped(
@@ -36,7 +31,7 @@ public final class UnsentMessages {
 
     UnsentMessages(NodeEvents events) {
         dropped = new Repeated<>(
-                TOLD_EVERY_MILLIS,
+                EVENT_INTERVAL_MILLIS,
                 (reason, count, total, last) -> events.messagesDropped(
                         reason.label(),
                         new Dropped(
@@ -44,12 +39,9 @@ public final class UnsentMessages {
                                 count,
                                 total,
                                 MessageText.type(last.message()),
-                                hex(last.from()),
-                                hex(last.to()),
+                                Long.toHexString(last.from()),
+                                Long.toHexString(last.to()),
                                 Documents.group(last.group()))));
-        for (DropReason reason : DropReason.values()) {
-            logs.put(reason, new LogLimiter(System::nanoTime));
-        }
     }
 
     /**
@@ -59,21 +51,13 @@ public final class UnsentMessages {
      */
     void add(DropReason reason, Routed message, Scheduler scheduler) {
         dropped.add(reason, message, (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
-        LogLimiter limiter = logs.get(reason);
-        long suppressed = limiter == null ? -1 : limiter.acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "dropped {} of the node, from {} to {}: {}; {} more since the last such line",
-                    MessageText.type(message.message()) + LogText.ofGroup(message.group()),
-                    hex(message.from()),
-                    hex(message.to()),
-                    reason.label(),
-                    suppressed);
-        }
-    }
-
-    private static String hex(long id) {
-        return id == 0 ? "0" : new MemberId(id).toString();
+        logs.computeIfAbsent(reason, any -> new RateLimitedLogger(UnsentMessages.class))
+                .warn(
+                        "dropped {} of the node, from {} to {}: {}",
+                        MessageText.type(message.message()) + MessageText.ofGroup(message.group()),
+                        Long.toHexString(message.from()),
+                        Long.toHexString(message.to()),
+                        reason.label());
     }
 
     /** How many messages there were, by reason. */

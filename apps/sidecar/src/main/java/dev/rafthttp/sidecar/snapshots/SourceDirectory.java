@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.http.RefusedRequestException;
-import dev.rafthttp.spi.SnapshotSource;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

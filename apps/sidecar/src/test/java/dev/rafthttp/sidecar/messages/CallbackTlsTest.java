@@ -9,11 +9,11 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.tls.PeerTls;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -37,7 +37,7 @@ class CallbackTlsTest {
     void shouldPostWithTheTokenWhenTheNodeHasACertificateOfTheTrustedCa() throws Exception {
         PeerTls files = new TestCa("ca").mutual(folder, "node", "127.0.0.1");
         HttpsServer node = HttpsServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
-        node.setHttpsConfigurator(new HttpsConfigurator(TlsMaterial.load(files).newContext()));
+        node.setHttpsConfigurator(new HttpsConfigurator(TlsContexts.load(files)));
         node.createContext("/take", exchange -> {
             int bytes = exchange.getRequestBody().readAllBytes().length;
             received.add(exchange.getRequestHeaders().getFirst("Authorization") + " " + (bytes > 0));

@@ -1,11 +1,10 @@
 package dev.rafthttp.sidecarclient.protocol;
 
+import dev.rafthttp.UrlHost;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Objects;
 import java.util.Optional;
-import org.eclipse.jetty.util.HostPort;
 
 /** Where a sidecar listens to its node: {@code http(s)://HOST:PORT}, or a Unix socket's {@code unix:/PATH}. */
 public final class SidecarAddress {
@@ -50,17 +49,17 @@ public final class SidecarAddress {
      *
      * @throws IllegalArgumentException if it is not {@code http(s)://HOST:PORT}
      */
-    static HostPort host(URI address) {
+    static UrlHost host(URI address) {
         String expected = "\"" + address + "\": expected http(s)://HOST:PORT or " + EXPECTED_UNIX;
         if (!"http".equalsIgnoreCase(address.getScheme()) && !"https".equalsIgnoreCase(address.getScheme())) {
             throw new IllegalArgumentException(expected);
         }
         try {
-            HostPort host = new HostPort(Objects.requireNonNullElse(address.getRawAuthority(), ""));
-            if (host.hasHost() && host.hasPort()) {
+            UrlHost host = UrlHost.of(address);
+            if (host.port() > 0) {
                 return host;
             }
-            throw new IllegalArgumentException("it has no host or no port");
+            throw new IllegalArgumentException("it has no port");
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(expected + "; " + e.getMessage(), e);
         }

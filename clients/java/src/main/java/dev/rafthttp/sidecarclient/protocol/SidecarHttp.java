@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecarclient.protocol;
 
+import dev.rafthttp.UrlHost;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -26,7 +27,6 @@ import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.Transport;
-import org.eclipse.jetty.util.HostPort;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,8 +74,8 @@ public final class SidecarHttp implements AutoCloseable {
         address = SidecarAddress.socket(sidecar)
                 .<UnaryOperator<Request>>map(socket -> request -> request.transport(new Transport.TCPUnix(socket)))
                 .orElseGet(() -> {
-                    HostPort host = SidecarAddress.host(sidecar);
-                    return request -> request.host(host.getHost()).port(host.getPort());
+                    UrlHost host = SidecarAddress.host(sidecar);
+                    return request -> request.host(host.name()).port(host.port());
                 });
         QueuedThreadPool threads = new QueuedThreadPool(THREADS);
         threads.setName("sidecar-http");

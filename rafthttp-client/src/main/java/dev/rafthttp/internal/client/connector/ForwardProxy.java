@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.UrlHost;
 import java.net.URI;
 import java.util.Map;
 import java.util.Objects;

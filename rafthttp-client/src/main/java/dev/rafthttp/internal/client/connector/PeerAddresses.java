@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.internal.util.UrlHost;
+import dev.rafthttp.UrlHost;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

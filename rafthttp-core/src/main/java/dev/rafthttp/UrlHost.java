@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.util;
+package dev.rafthttp;
 
 import java.net.URI;
 import java.util.regex.Matcher;

@@ -1,4 +1,4 @@
-package dev.rafthttp.spi;
+package dev.rafthttp;
 
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,11 +1,14 @@
-package dev.rafthttp.internal.util;
+package dev.rafthttp;
 
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Checks peer URLs, which must be {@code http://host:port} or {@code https://host:port}, as in etcd. */
+/**
+ * Validates peer URLs as the transport does: {@code http://host:port} or {@code https://host:port}, as in etcd. Use it
+ * before a URL enters the Raft log, where an invalid one would fail on every member. Thread-safe.
+ */
 public final class PeerUrls {
     private PeerUrls() {}
 
@@ -27,7 +30,7 @@ public final class PeerUrls {
         return urls.stream().map(PeerUrls::withLowerCaseScheme).toList();
     }
 
-    /** WIRE: etcd takes a scheme in any case, and derives IDs from it in lower case. */
+    /** The URL with its scheme in lower case. etcd accepts any case, and derives IDs from this form. */
     public static URI withLowerCaseScheme(URI url) {
         String scheme = url.getScheme();
         return scheme == null
@@ -35,7 +38,7 @@ public final class PeerUrls {
                 : URI.create(scheme.toLowerCase(Locale.ROOT) + url.toString().substring(scheme.length()));
     }
 
-    public static Optional<String> errorIn(URI url) {
+    private static Optional<String> errorIn(URI url) {
         return reasonAgainst(url)
                 .map(reason ->
                         "peer URL \"" + url + "\" is not of the form http://host:port or https://host:port: " + reason);

@@ -1,4 +1,4 @@
-package dev.rafthttp.zstd;
+package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +13,7 @@ import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.testkit.RandomChunks;
+import dev.rafthttp.zstd.ZstdCompression;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
