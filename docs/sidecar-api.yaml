@@ -232,8 +232,8 @@ paths:
                     type: string
         "503":
           description: |
-            Too many snapshots are being sent already (8 of no group; of groups by default 512 posted ones and 1,024 files), the
-            sidecar is closing, or the message exceeds the memory limit. The rest of the body was not read.
+            Half of `--max-node-connections` snapshots are pending, including one to this peer; or the sidecar is closing,
+            or the message exceeds the memory limit. The rest of the body was not read.
           headers:
             Retry-After:
               description: Seconds.

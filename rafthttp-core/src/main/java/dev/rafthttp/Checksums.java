@@ -4,7 +4,7 @@ package dev.rafthttp;
 public enum Checksums {
     /** If its end of the connection has no TLS. */
     AUTO,
-    /** Also with TLS, which a proxy between the members may terminate. */
+    /** Also with TLS, which a proxy between the members may terminate. Snapshots then travel only as uploads. */
     ON,
     /** Never. */
     OFF

@@ -258,7 +258,6 @@ class GroupsIT {
             assertThat(store.path(new Key(group, 1, 5))).hasBinaryContent(new byte[] {(byte) group});
             assertThat(b.of(group)).containsExactly(snapshot(group).message());
         }
-        assertThat(store.list()).isEmpty();
         assertThat(store.list()).hasSize(70);
         await().untilAsserted(() ->
                 assertThat(a.snapshots).hasSize(70).doesNotHaveDuplicates().allMatch(each -> each.endsWith("FINISH")));

@@ -34,6 +34,9 @@ final class HttpProxy implements AutoCloseable {
 
     volatile Chunked chunked;
 
+    /** Requests with a length to this path get 404. */
+    volatile String blockedPath = "/none";
+
     /** Whether probes get a response that names no cluster, as through a relay from etcd. */
     volatile boolean respondsToProbes;
 
@@ -81,6 +84,8 @@ final class HttpProxy implements AutoCloseable {
             byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
             if (body.length > maxBodyBytes) {
                 write(client, "HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\n\r\n");
+            } else if (headers.contains(" " + blockedPath)) {
+                write(client, "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
             } else if (respondsToProbes && headers.startsWith("GET /raft/probing ")) {
                 write(client, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
             } else {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -16,6 +17,7 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -34,9 +36,11 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
@@ -51,6 +55,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Resumable snapshots between two transports, through a proxy that interrupts them at a known byte. */
@@ -73,6 +78,7 @@ class SnapshotUploadIT {
     private final HttpProxy proxy = new HttpProxy(NOWHERE, HttpProxy.Chunked.PASSED);
     private final Compression deflate = new CountedDeflate();
     private final Set<MemberId> compressing = new HashSet<>();
+    private final Map<MemberId, Checksums> checksums = new HashMap<>();
     private JettyRaftTransport follower;
     private JettyRaftTransport leader;
 
@@ -97,6 +103,7 @@ class SnapshotUploadIT {
     private JettyRaftTransport.Builder member(MemberId id) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe));
         return (compressing.contains(id) ? builder.compression(deflate) : builder)
+                .checksums(checksums.getOrDefault(id, Checksums.AUTO))
                 .unreachableTimeout(PATIENCE)
                 .streamTimeout(PATIENCE)
                 .snapshotTimeout(PATIENCE)
@@ -344,6 +351,41 @@ class SnapshotUploadIT {
         assertArrived(leader.sendSnapshot(Envelope.of(large), SnapshotSource.of(file)), FINISH);
 
         assertThat(followerRaft.processed().get(0).equals(large)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1, which checksums require",
+        "2, 'checksums are required, so the snapshot must come as an upload'"
+    })
+    void shouldFailRatherThanSendWithoutChecksumsWhenAProxyBlocksUploads(long requiring, String error) {
+        checksums.put(new MemberId(requiring), Checksums.ON);
+        restartBothWithoutUploads();
+
+        assertThat(send()).failsWithin(PATIENCE).withThrowableThat().withMessageContaining(error);
+
+        assertThat(followerRaft.processed()).isEmpty();
+        assertReported(FAILURE);
+    }
+
+    @Test
+    void shouldWarnAndShowThatThereAreNoChecksumsWhenAProxyBlocksUploads() throws IOException {
+        restartBothWithoutUploads();
+
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
+            assertArrived(send(), FINISH);
+
+            assertThat(log.warnings()).anyMatch(line -> line.contains("without checksums, compression or resuming"));
+        }
+        assertThat(encoding(leader).checksums()).isFalse();
+    }
+
+    private void restartBothWithoutUploads() {
+        leader.close();
+        follower.close();
+        proxy.blockedPath = Protocol.UPLOADS_PATH;
+        follower = startFollower();
+        leader = startLeader();
     }
 
     @Test

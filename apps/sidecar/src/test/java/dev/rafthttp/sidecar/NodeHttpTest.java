@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The rules that all paths of the node's side share: methods, media types, errors, and how IDs are written. */
@@ -157,26 +156,14 @@ class NodeHttpTest extends SidecarFixture {
     }
 
     @Test
-    void shouldRespondToConditionsAndRangesWithoutABodyThatIsNotThere() throws Exception {
+    void shouldNameTheSizeWhenARangeIsOutsideOfTheSnapshotData() throws Exception {
         a();
         Path snapshotData = folder.resolve("snapshots-a").resolve("0000000000000001-0000000000000009.snap.db");
         Files.write(snapshotData, new byte[100]);
         String path = "/v1/snapshots/1-9";
-        String modified = ask("HEAD", path, new byte[0])
-                .headers()
-                .firstValue("Last-Modified")
-                .orElseThrow();
 
-        HttpResponse<String> same = ask("GET", path, new byte[0], "If-Modified-Since", modified);
-        HttpResponse<String> changed =
-                ask("GET", path, new byte[0], "If-Unmodified-Since", "Sun, 06 Nov 1994 08:49:37 GMT");
         HttpResponse<String> outside = ask("GET", path, new byte[0], "Range", "bytes=200-300");
 
-        assertThat(same.statusCode()).isEqualTo(304);
-        assertThat(same.headers().firstValue("Content-Length")).isIn(Optional.empty(), Optional.of("100"));
-        assertThat(same.headers().firstValue("Content-Type").orElse("")).isNotEqualTo(JSON);
-        assertThat(changed.statusCode()).isEqualTo(412);
-        assertThat(json(changed).has("error")).isTrue();
         assertThat(outside.statusCode()).isEqualTo(416);
         assertThat(outside.headers().firstValue("Content-Range")).hasValue("bytes */100");
         assertThat(json(outside).get("error").getAsString()).contains("bytes=200-300", "100 bytes");

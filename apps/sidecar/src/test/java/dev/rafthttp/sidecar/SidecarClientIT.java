@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
@@ -70,18 +71,18 @@ class SidecarClientIT extends SidecarFixture {
 
     @Test
     void shouldCarrySnapshotDataAndTellItsEndWhenASnapshotIsSent() throws Exception {
-        a.sendSnapshot(snapshot(Sidecars.B), new ByteArrayInputStream(snapshotData));
+        a.sendSnapshot(Envelope.of(snapshot(Sidecars.B)), new ByteArrayInputStream(snapshotData));
 
         await().until(() -> raftB.processed().size() == 1);
         assertThat(raftB.processed()).containsExactly(snapshot(Sidecars.B));
-        try (InputStream received = b.readSnapshot(7, 1200)) {
+        try (InputStream received = b.readSnapshot(0, 7, 1200)) {
             assertThat(received.readAllBytes()).isEqualTo(snapshotData);
         }
         await().until(() -> !raftA.snapshots().isEmpty());
         assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
-        assertThat(b.deleteSnapshot(7, 1200)).isTrue();
-        assertThat(b.deleteSnapshot(7, 1200)).isFalse();
-        assertThatThrownBy(() -> b.readSnapshot(7, 1200))
+        assertThat(b.deleteSnapshot(0, 7, 1200)).isTrue();
+        assertThat(b.deleteSnapshot(0, 7, 1200)).isFalse();
+        assertThatThrownBy(() -> b.readSnapshot(0, 7, 1200))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("it responded with 404")
                 .hasMessageContaining("7-1200");
@@ -92,16 +93,16 @@ class SidecarClientIT extends SidecarFixture {
         Path file = Files.write(Files.createDirectory(folder.resolve("sources")).resolve("7.db"), snapshotData);
         a.setSnapshotRate(1L << 30);
 
-        a.sendSnapshotFile(snapshot(Sidecars.B), "7.db");
+        a.sendSnapshotFile(Envelope.of(snapshot(Sidecars.B)), "7.db");
         Files.delete(file);
 
         await().until(() -> progress.stream().anyMatch(event -> event.state().equals("finished")));
         assertThat(progress).last().returns((long) snapshotData.length, SnapshotEvent::bytes);
         assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
-        try (InputStream received = b.readSnapshot(7, 1200)) {
+        try (InputStream received = b.readSnapshot(0, 7, 1200)) {
             assertThat(received.readAllBytes()).isEqualTo(snapshotData);
         }
-        assertThatThrownBy(() -> a.sendSnapshotFile(snapshot(Sidecars.B), "../token"))
+        assertThatThrownBy(() -> a.sendSnapshotFile(Envelope.of(snapshot(Sidecars.B)), "../token"))
                 .hasMessageContaining("it responded with 400");
         assertThatThrownBy(() -> a.setSnapshotRate(1)).hasMessageContaining("it responded with 400");
         assertThat(json(get(nodeA.resolve("/v1/snapshot-rate")))
@@ -111,12 +112,14 @@ class SidecarClientIT extends SidecarFixture {
     }
 
     @Test
-    void shouldSayWhyAndTellOfNoEndWhenASnapshotIsToNobody() {
-        assertThatThrownBy(() -> a.sendSnapshot(snapshot(MemberId.parse("c")), new ByteArrayInputStream(snapshotData)))
+    void shouldSayWhyAndReportAFailureWhenASnapshotIsToNobody() {
+        assertThatThrownBy(() -> a.sendSnapshot(
+                        Envelope.of(snapshot(MemberId.parse("c"))), new ByteArrayInputStream(snapshotData)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("it responded with 404")
                 .hasMessageContaining("unknown_peer");
-        assertThat(raftA.snapshots()).isEmpty();
+        await().untilAsserted(() -> assertThat(raftA.snapshots())
+                .containsExactly(new RecordingCallback.SnapshotReport(MemberId.parse("c"), SnapshotStatus.FAILURE)));
     }
 
     @Test

@@ -359,7 +359,7 @@ class SidecarGroupsIT extends SidecarFixture {
         try (InputStream data = b.readSnapshot(7, 3, 9)) {
             assertThat(data).hasContent("of 7");
         }
-        assertThat(b.deleteSnapshot(3, 9)).isFalse();
+        assertThat(b.deleteSnapshot(0, 3, 9)).isFalse();
         assertThat(b.deleteSnapshot(7, 3, 9)).isTrue();
     }
 }

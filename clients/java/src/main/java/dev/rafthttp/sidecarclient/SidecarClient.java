@@ -121,42 +121,28 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Sends a snapshot with its data. Blocks until the sidecar has read the whole snapshot data, or has refused it. The
-     * sidecar reads as fast as its disk allows, or as the peer takes it if the data does not fit there.
+     * Sends a snapshot with its data. Blocks until the sidecar has read all of it, or has rejected it. The sidecar reads
+     * as fast as its disk allows, or as the peer takes it if the data does not fit there. Eight snapshots to a peer are
+     * posted at a time, and further calls wait in their order.
      *
-     * <p>If the sidecar has read the snapshot, or has begun to send it (status 502),
-     * {@link RaftCallback#reportSnapshot} tells how it ended, even if the sidecar was restarted meanwhile. If this
-     * method throws for another reason, the snapshot has failed, and there may be no report.
+     * <p>{@link RaftCallback#reportSnapshot} is called exactly once, also if this method throws an IOException or the
+     * sidecar restarts.
      *
-     * @param message of type MsgSnap, to the member in its {@code to} field
+     * @param snapshot a MsgSnap
      * @param snapshotData read by this thread, and closed
      * @throws IllegalArgumentException if the message is of another type; {@code snapshotData} is then left alone
-     * @throws IOException if the sidecar refuses it, saying why, or is out of reach; or if the snapshot data cannot be read
-     */
-    public void sendSnapshot(Message message, InputStream snapshotData) throws IOException, InterruptedException {
-        sendSnapshot(Envelope.of(message), snapshotData);
-    }
-
-    /**
-     * Sends the snapshot of a group, as {@link #sendSnapshot(Message, InputStream)} does. Any number of threads may call it: eight
-     * snapshots to a peer are posted at a time, and the other calls wait in their order. Whatever happens,
-     * {@link RaftCallback#reportSnapshot(Envelope, dev.rafthttp.SnapshotStatus)} is called once.
+     * @throws IOException if the sidecar rejects it or is unreachable, or if the data cannot be read
      */
     public void sendSnapshot(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
         snapshots.send(snapshot, snapshotData);
     }
 
     /**
-     * As {@link #sendSnapshot}, but the sidecar reads the data from a file. Blocks until it has opened the file, which may then be
-     * deleted, but not changed.
+     * As {@link #sendSnapshot}, but the sidecar reads the data from a file. Blocks until it has opened the file, which
+     * may then be deleted, but not changed. Waits while the sidecar has too many snapshots pending.
      *
      * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a directory
      */
-    public void sendSnapshotFile(Message message, String name) throws IOException, InterruptedException {
-        sendSnapshotFile(Envelope.of(message), name);
-    }
-
-    /** The same in a group, as {@link #sendSnapshot(Envelope, InputStream)}. It waits while the sidecar has too many such files open. */
     public void sendSnapshotFile(Envelope snapshot, String name) throws IOException, InterruptedException {
         snapshots.sendFile(snapshot, name);
     }
@@ -172,34 +158,24 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Opens the snapshot data that came with a MsgSnap.
+     * Opens the data that came with a MsgSnap.
      *
+     * @param group that of its envelope; 0 in a program with one group
      * @param term the term in the snapshot's metadata
      * @param index the index in the snapshot's metadata
-     * @return the snapshot data. The caller must close it; any thread may do so, which also ends a read that blocks
-     * @throws IOException if there is no such snapshot data, or the sidecar is out of reach
+     * @return the data. The caller must close it; any thread may do so, which also ends a read that blocks
+     * @throws IOException if there is no such data, or the sidecar is unreachable
      */
-    public InputStream readSnapshot(long term, long index) throws IOException, InterruptedException {
-        return readSnapshot(Envelope.NO_GROUP, term, index);
-    }
-
-    /** The same for the snapshot of a group. */
     public InputStream readSnapshot(long group, long term, long index) throws IOException, InterruptedException {
         return snapshots.read(group, term, index);
     }
 
     /**
-     * Deletes snapshot data from the sidecar. Call it once for each MsgSnap that came with snapshot data. Blocks for at most
-     * 5 s.
+     * Deletes snapshot data from the sidecar. Call it once for each MsgSnap that came with data. Blocks for at most 5 s.
      *
-     * @return whether there was such snapshot data
-     * @throws IOException if the sidecar is out of reach
+     * @return whether there was such data
+     * @throws IOException if the sidecar is unreachable
      */
-    public boolean deleteSnapshot(long term, long index) throws IOException, InterruptedException {
-        return deleteSnapshot(Envelope.NO_GROUP, term, index);
-    }
-
-    /** The same for the snapshot of a group. */
     public boolean deleteSnapshot(long group, long term, long index) throws IOException, InterruptedException {
         return snapshots.delete(group, term, index);
     }

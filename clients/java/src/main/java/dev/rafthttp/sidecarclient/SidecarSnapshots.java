@@ -22,14 +22,13 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and reads snapshots with data, at {@code /v1/snapshots}. Keeps a list of those whose end is not known yet.
- * Thread-safe.
+ * Sends and reads snapshots with data, at {@code /v1/snapshots}. Thread-safe.
  */
 final class SidecarSnapshots {
     private static final String PATH = "/v1/snapshots";
     private static final int READ_BYTES = 64 << 10;
 
-    /** Enough to keep the sidecar busy, which sends 4 at a time by default, and far below its limit of connections. */
+    /** Enough to keep the sidecar busy, which sends 4 at a time to a peer, and far below its limit of connections. */
     private static final int MAX_POSTS_TO_PEER = 8;
 
     private final SidecarHttp http;

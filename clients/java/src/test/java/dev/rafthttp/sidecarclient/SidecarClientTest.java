@@ -121,7 +121,7 @@ class SidecarClientTest {
         sidecar.happens("event: run\ndata: {\"run\":\"r1\"}\n\n");
         SidecarClient client = connected(tcp);
         for (long index = 1; index <= 3; index++) {
-            client.sendSnapshot(snapshot(index), InputStream.nullInputStream());
+            client.sendSnapshot(Envelope.of(snapshot(index)), InputStream.nullInputStream());
         }
         sidecar.events
                 .get(0)

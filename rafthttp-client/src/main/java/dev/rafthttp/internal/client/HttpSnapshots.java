@@ -69,7 +69,7 @@ final class HttpSnapshots implements SnapshotClient {
 
     @Override
     public SnapshotTransfer post(
-            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler pacing) {
+            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
         // WIRE: no "Expect: 100-continue". If Go's server rejects such a request after it has begun to read the body,
         // it does not read the rest, and the reset of the connection loses the response.
         Request request = newRequest(delivery.url())

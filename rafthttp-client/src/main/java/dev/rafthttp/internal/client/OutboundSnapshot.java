@@ -47,7 +47,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
     private final Message message;
     private final SourceReader data;
     private final SnapshotDelivery delivery;
-    private final SnapshotScheduler pacing;
+    private final SnapshotScheduler.Share pacing;
     private final PeerEnvironment environment;
 
     /** Belongs to the one read or write that is under way. */
@@ -65,7 +65,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
             Message message,
             SourceReader data,
             SnapshotDelivery delivery,
-            SnapshotScheduler pacing,
+            SnapshotScheduler.Share pacing,
             Request request) {
         super(MAX_RESPONSE_BYTES);
         this.cluster = environment.config().clusterId();
@@ -95,7 +95,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
 
     private void readNext() {
         data.read(
-                buffer.clear().limit(Math.min(BUFFER_BYTES, pacing.pieceBytes(0))),
+                buffer.clear().limit(pacing.pieceBytes(BUFFER_BYTES, 0)),
                 this::onRead,
                 cause -> end(new PeerUnreachableException(
                         "the snapshot to peer " + peer + " was not sent completely: " + cause.getMessage(), cause)));

@@ -7,7 +7,7 @@ package dev.rafthttp.internal.config;
  * @param queueMessages messages in the queue of one lane to one peer
  * @param pipelineInFlight concurrent posts to one peer
  * @param pipelineQueue messages that wait to be posted to one peer
- * @param concurrentSnapshots snapshots that are sent at a time
+ * @param concurrentSnapshots snapshots that are sent to one peer at a time
  * @param maxRemotes unknown members that may introduce themselves
  */
 public record Capacities(

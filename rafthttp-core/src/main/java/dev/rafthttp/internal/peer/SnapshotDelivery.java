@@ -79,9 +79,9 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** It goes as an upload, which has checksums, and perhaps compression. */
-    public void negotiated(Optional<String> compression) {
-        stats.negotiated(Lane.PIPELINE, true, compression);
+    /** How it is encoded. An upload has checksums, and perhaps compression; a single request has neither. */
+    public void negotiated(boolean checksums, Optional<String> compression) {
+        stats.negotiated(Lane.PIPELINE, checksums, compression);
     }
 
     public void compressed(int before, int after) {

@@ -155,9 +155,9 @@ final class InboundUpload {
         return received;
     }
 
-    /** Whether the sender has made no request for so long. While the snapshot is handed over, it need not. */
-    boolean isIdle(long nanos) {
-        return phase != Phase.COMPLETING && environment.scheduler().nanoTime() - lastRequestNanos > nanos;
+    /** For how long the sender has made no request; -1 while the snapshot is handed over, because then it need not. */
+    long idleNanos() {
+        return phase == Phase.COMPLETING ? -1 : environment.scheduler().nanoTime() - lastRequestNanos;
     }
 
     /** @param repeat handles the request anew, when it has waited for the end of a phase */

@@ -58,7 +58,7 @@ final class PartCompressor implements AutoCloseable {
     }
 
     /**
-     * The content of a part.
+     * The content of a part. Its buffer is not charged to a budget, because a member decompresses one part at a time.
      *
      * @param limit the most bytes that it may have
      * @throws SnapshotRejectedException if it is compressed, and corrupt or above the limit

@@ -22,7 +22,8 @@ public interface SnapshotClient {
     Cancellable request(URI url, UploadRequest request, Outcome outcome);
 
     /** Prepares etcd's single {@code POST /raft/snapshot}. */
-    SnapshotTransfer post(Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler pacing);
+    SnapshotTransfer post(
+            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing);
 
     /** How a request ended. */
     interface Outcome {

@@ -1,53 +1,50 @@
 package dev.rafthttp.internal.snapshot;
 
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.util.Clock;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides for all peers of a transport when a snapshot begins, and when its next bytes are sent. Any thread; guarded by its own lock,
- * which is not held while a snapshot begins.
+ * Decides when a snapshot begins, how much it may buffer, and when its next bytes are sent. Each peer has its own
+ * queue and slots, and an equal share of the memory and the rate. So nothing that one peer does delays another.
+ *
+ * <p>Any thread; guarded by its own lock, which is not held while a snapshot begins.
  */
 public final class SnapshotScheduler {
     /** A sender that is late, as timers are, may catch up by so much. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A piece leaves at the speed of the link, and heartbeats queue behind it. So it is what the rate allows in this time. */
+    /** A piece leaves at the speed of the link, and heartbeats queue behind it. So it lasts this long at the rate. */
     private static final long PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** WIRE: etcd ends a body that pauses for 5 s. This times {@link TransportConfig#MAX_CONCURRENT_SNAPSHOTS} is less. */
+    /** On a long link pieces are larger, because only few can be in flight. */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** One piece of every running snapshot fits in this time. WIRE: etcd ends a body that pauses for 5 s. */
+    private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(4);
+
     private final Clock clock;
-    private final int maxConcurrent;
+    private final int slotsPerPeer;
+    private final Set<Share> shares = new HashSet<>();
 
-    /** By peer, in the order of their turns, so that a peer with a thousand snapshots to get keeps no other waiting. */
-    private final Map<MemberId, Set<Ticket>> waiting = new LinkedHashMap<>();
-
-    private final Map<Key, Ticket> running = new HashMap<>();
+    /** The snapshots that are being sent to all peers. */
+    private int running;
 
     private long bytesPerSecond;
 
     /** Until when the rate has been used up. */
     private long usedUntilNanos;
 
-    /** A group sends one snapshot at a time to a peer, so that it cannot take the slots of all others. */
-    private record Key(MemberId peer, long group) {}
-
     public SnapshotScheduler(TransportConfig config, Clock clock) {
         this.clock = clock;
-        maxConcurrent = config.concurrentSnapshots();
+        slotsPerPeer = config.concurrentSnapshots();
         setRate(config.snapshotRate());
     }
 
@@ -71,98 +68,131 @@ public final class SnapshotScheduler {
         usedUntilNanos = clock.nanoTime();
     }
 
-    /**
-     * The most bytes to {@linkplain #reserve reserve} at once.
-     *
-     * @param atLeastNanos for how long a piece should last, if the sender can have only few in flight
-     */
-    public synchronized int pieceBytes(long atLeastNanos) {
-        long nanos = Math.max(PIECE_NANOS, Math.min(atLeastNanos, MAX_PIECE_NANOS));
-        return bytesPerSecond == 0 ? Integer.MAX_VALUE : (int) (bytesPerSecond / 1e9 * nanos);
+    /** The share of a new peer. */
+    synchronized Share newShare() {
+        Share share = new Share();
+        shares.add(share);
+        return share;
     }
 
-    /** Counts bytes against the rate, and returns after how many nanoseconds they may be sent. Each sender reserves one piece at a time. */
-    public synchronized long reserve(int bytes) {
-        if (bytesPerSecond == 0) {
-            return 0;
-        }
-        long now = clock.nanoTime();
-        long wait = Math.max(usedUntilNanos - now, -BURST_NANOS);
-        // A piece that was sized before the rate was lowered must not hold up all others.
-        usedUntilNanos = now + wait + Math.min(MAX_PIECE_NANOS, (long) (1e9 * bytes / bytesPerSecond));
-        return Math.max(0, wait);
+    private long maxPieceNanos() {
+        return Math.min(MAX_PIECE_NANOS, MAX_ROUND_NANOS / Math.max(1, running));
     }
 
-    /** Fewer bytes are sent than were reserved, because they have been compressed. */
-    synchronized void refund(int bytes) {
-        if (bytesPerSecond > 0) {
-            usedUntilNanos -= Math.min(MAX_PIECE_NANOS, (long) (1e9 * bytes / bytesPerSecond));
-        }
+    /** A piece that was sized before the rate was lowered must not hold up all others. */
+    private long nanosOf(int bytes) {
+        return Math.min(maxPieceNanos(), (long) (1e9 * bytes / bytesPerSecond));
     }
 
-    /** A snapshot's place in the queue. */
-    final class Ticket {
-        private final MemberId peer;
-        private final Key key;
-        private final Runnable start;
+    /** A snapshot's place in its peer's queue. */
+    interface Ticket {
+        long group();
 
-        Ticket(MemberId peer, long group, Runnable start) {
-            this.peer = peer;
-            this.key = new Key(peer, group);
-            this.start = start;
-        }
+        /** Its turn has come. */
+        void start();
+    }
 
-        /** Starts the snapshot, now or when its turn has come. */
-        void enqueue() {
+    /** What one peer has of the scheduler. */
+    public final class Share {
+        private final Set<Ticket> waiting = new LinkedHashSet<>();
+
+        /** By group: each sends one snapshot at a time, so that it cannot take the slots of all others. */
+        private final Map<Long, Ticket> slots = new HashMap<>();
+
+        /** Starts a snapshot, now or when its turn has come. */
+        void enqueue(Ticket ticket) {
             synchronized (SnapshotScheduler.this) {
-                waiting.computeIfAbsent(peer, any -> new LinkedHashSet<>()).add(this);
+                waiting.add(ticket);
             }
-            startNext();
+            takeNext().ifPresent(Ticket::start);
         }
 
         /** The snapshot has ended, or no longer waits. */
-        void release() {
+        void release(Ticket ticket) {
             synchronized (SnapshotScheduler.this) {
-                waiting.computeIfPresent(peer, (any, queue) -> queue.remove(this) && queue.isEmpty() ? null : queue);
-                running.remove(key, this);
+                waiting.remove(ticket);
+                if (slots.remove(ticket.group(), ticket)) {
+                    running--;
+                }
             }
-            startNext();
+            takeNext().ifPresent(Ticket::start);
         }
-    }
 
-    private void startNext() {
-        takeNext().ifPresent(next -> next.start.run());
-    }
-
-    private synchronized Optional<Ticket> takeNext() {
-        if (running.size() >= maxConcurrent) {
-            return Optional.empty();
-        }
-        Optional<Ticket> next = waiting.entrySet().stream()
-                .filter(queue -> runningTo(queue.getKey()) < Peer.MAX_SNAPSHOTS)
-                // By turns alone, a peer whose snapshots last longest would come to hold all places.
-                .sorted(Comparator.comparingLong(queue -> runningTo(queue.getKey())))
-                .flatMap(queue -> queue.getValue().stream())
-                .filter(each -> !running.containsKey(each.key))
-                .findFirst();
-        next.ifPresent(ticket -> {
-            Set<Ticket> queue = Objects.requireNonNull(waiting.remove(ticket.peer));
-            queue.remove(ticket);
-            if (!queue.isEmpty()) {
-                waiting.put(ticket.peer, queue);
+        private Optional<Ticket> takeNext() {
+            synchronized (SnapshotScheduler.this) {
+                if (slots.size() >= slotsPerPeer) {
+                    return Optional.empty();
+                }
+                Optional<Ticket> next = waiting.stream()
+                        .filter(ticket -> !slots.containsKey(ticket.group()))
+                        .findFirst();
+                next.ifPresent(ticket -> {
+                    waiting.remove(ticket);
+                    slots.put(ticket.group(), ticket);
+                    running++;
+                });
+                return next;
             }
-            running.put(ticket.key, ticket);
-        });
-        return next;
-    }
+        }
 
-    private long runningTo(MemberId peer) {
-        return running.values().stream().filter(each -> each.peer.equals(peer)).count();
+        /** How much one snapshot may buffer, if those in all slots of all peers are to stay within a budget. */
+        long bufferBytes(long budget) {
+            synchronized (SnapshotScheduler.this) {
+                return budget / slotsPerPeer / Math.max(1, shares.size());
+            }
+        }
+
+        /**
+         * How many bytes to {@linkplain #reserve reserve} next. Running snapshots take turns, piece by piece, so those
+         * of a peer with several get smaller pieces.
+         *
+         * @param wanted the most that the sender can use
+         * @param atLeastNanos for how long a piece should last, if the sender can have only few in flight
+         */
+        public int pieceBytes(int wanted, long atLeastNanos) {
+            synchronized (SnapshotScheduler.this) {
+                if (bytesPerSecond == 0) {
+                    return wanted;
+                }
+                long nanos = Math.min(Math.max(PIECE_NANOS, atLeastNanos), maxPieceNanos());
+                int bytes = (int) Math.min(wanted, bytesPerSecond / 1e9 * nanos);
+                boolean competes = running > slots.size();
+                return Math.max(1, competes ? bytes / Math.max(1, slots.size()) : bytes);
+            }
+        }
+
+        /** Counts a piece against the rate, and returns after how many nanoseconds it may be sent. One at a time. */
+        public long reserve(int bytes) {
+            synchronized (SnapshotScheduler.this) {
+                if (bytesPerSecond == 0) {
+                    return 0;
+                }
+                long now = clock.nanoTime();
+                long wait = Math.max(usedUntilNanos - now, -BURST_NANOS);
+                usedUntilNanos = now + wait + nanosOf(bytes);
+                return Math.max(0, wait);
+            }
+        }
+
+        /** Fewer bytes are sent than were reserved, because they have been compressed. */
+        void refund(int bytes) {
+            synchronized (SnapshotScheduler.this) {
+                if (bytesPerSecond > 0) {
+                    usedUntilNanos -= nanosOf(bytes);
+                }
+            }
+        }
+
+        /** The peer has been removed. */
+        void close() {
+            synchronized (SnapshotScheduler.this) {
+                shares.remove(this);
+            }
+        }
     }
 
     @Override
     public synchronized String toString() {
-        return running.size() + " of " + maxConcurrent + " snapshots are being sent, "
-                + waiting.values().stream().mapToInt(Set::size).sum() + " wait";
+        return running + " snapshots are being sent";
     }
 }

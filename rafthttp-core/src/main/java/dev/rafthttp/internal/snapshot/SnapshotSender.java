@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.PeerUnreachableException;
@@ -9,30 +10,38 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends snapshots with their data to one peer; etcd's {@code snapshotSender}. Each waits for its turn, and then goes as a resumable
  * upload, or as one post if the peer takes no uploads. Any thread.
  */
 public final class SnapshotSender {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
+
     private final PeerEnvironment environment;
     private final Peer peer;
-    private final SnapshotScheduler scheduler;
+    private final SnapshotScheduler.Share share;
     private final SnapshotClient client;
+    private final LogLimiter fallbackLog;
     private final Set<Job> underWay = new CopyOnWriteArraySet<>();
 
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotScheduler scheduler, SnapshotClient client) {
         this.environment = environment;
         this.peer = peer;
-        this.scheduler = scheduler;
+        this.share = scheduler.newShare();
+        fallbackLog = new LogLimiter(environment.scheduler()::nanoTime);
         this.client = client;
     }
 
@@ -46,7 +55,7 @@ public final class SnapshotSender {
             return unsent(source, e);
         }
         underWay.add(job);
-        job.ticket.enqueue();
+        share.enqueue(job);
         if (peer.isClosed()) {
             close();
         }
@@ -66,6 +75,7 @@ public final class SnapshotSender {
 
     /** Ends the snapshots that are under way. Call after the peer was closed, so that no more begin. */
     public void close() {
+        share.close();
         underWay.forEach(job -> job.end(
                 new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
     }
@@ -76,11 +86,10 @@ public final class SnapshotSender {
     }
 
     /** One snapshot, from the queue to its outcome. */
-    private final class Job {
+    private final class Job implements SnapshotScheduler.Ticket {
         private final Message message;
         private final SourceReader data;
         private final SnapshotDelivery delivery;
-        private final SnapshotScheduler.Ticket ticket;
         private final CompletableFuture<Void> outcome = new CompletableFuture<>();
 
         // Guarded by this.
@@ -91,22 +100,43 @@ public final class SnapshotSender {
             this.message = message;
             this.data = data;
             this.delivery = delivery;
-            ticket = scheduler
-            .new Ticket(peer.id(), delivery.group(), peer.dialect() == Dialect.PUSH ? this::upload : this::post);
             delivery.meter().setTotal(data.size() < 0 ? -1 : data.size() + message.getSerializedSize() + Long.BYTES);
         }
 
-        private void upload() {
-            run(() -> new SnapshotUpload(environment, peer, scheduler, client, message, data, delivery, this::post));
+        @Override
+        public long group() {
+            return delivery.group();
+        }
+
+        @Override
+        public void start() {
+            if (peer.dialect() == Dialect.PUSH) {
+                run(() -> new SnapshotUpload(environment, peer, share, client, message, data, delivery, this::fallBack));
+            } else if (group() == Envelope.NO_GROUP) {
+                post();
+            } else {
+                fail(new PeerUnreachableException("peer " + peer.id() + " has etcd's dialect, which cannot carry the"
+                        + " snapshot" + LogText.ofGroup(group())));
+            }
+        }
+
+        /** The peer, or a proxy before it, takes no uploads. */
+        private void fallBack(RaftTransportException cause) {
+            String problem = "peer " + peer.id() + " takes no snapshot uploads (" + cause.getMessage() + ")";
+            if (group() != Envelope.NO_GROUP || environment.config().checksums() == Checksums.ON) {
+                String need = group() == Envelope.NO_GROUP ? "checksums" : "groups";
+                fail(new PeerUnreachableException(problem + ", which " + need + " require", cause));
+                return;
+            }
+            if (fallbackLog.acquire() >= 0) {
+                LOG.warn("{}: sending one request, without checksums, compression or resuming", problem);
+            }
+            post();
         }
 
         private void post() {
-            if (delivery.group() == Envelope.NO_GROUP) {
-                run(() -> client.post(message, data, delivery, scheduler));
-            } else {
-                fail(new PeerUnreachableException("peer " + peer.id() + " takes no uploads, which the snapshot"
-                        + LogText.ofGroup(delivery.group()) + " needs"));
-            }
+            delivery.negotiated(false, Optional.empty());
+            run(() -> client.post(message, data, delivery, share));
         }
 
         private void run(Supplier<SnapshotTransfer> way) {
@@ -166,7 +196,7 @@ public final class SnapshotSender {
 
         private void finish(@Nullable Throwable failure) {
             // Not on this stack: a long queue of snapshots that all fail at once would overflow it.
-            environment.executor().execute(ticket::release);
+            environment.executor().execute(() -> share.release(this));
             data.close(() -> {
                 underWay.remove(this);
                 if (failure == null) {

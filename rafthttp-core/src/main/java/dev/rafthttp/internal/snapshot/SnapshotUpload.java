@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +52,7 @@ import org.slf4j.LoggerFactory;
 final class SnapshotUpload implements SnapshotTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotUpload.class);
 
-    /** For each of the peer's URLs, before it has accepted an offer. A peer that is down must not keep a place in the queue. */
+    /** For each of the peer's URLs, before it has accepted an offer. Raft should soon hear of a peer that is down. */
     private static final int FIRST_TRIES = 3;
 
     /** If the transfer goes back more often, it will do so for ever. */
@@ -78,13 +79,13 @@ final class SnapshotUpload implements SnapshotTransfer {
     private final PeerEnvironment environment;
     private final Scheduler scheduler;
     private final Peer peer;
-    private final SnapshotScheduler pacing;
+    private final SnapshotScheduler.Share pacing;
     private final SnapshotClient client;
     private final SnapshotMetadata metadata;
     private final SourceReader data;
     private final SnapshotDelivery delivery;
     private final SnapshotMeter meter;
-    private final Runnable fallback;
+    private final Consumer<RaftTransportException> fallback;
     private final Executor owner;
     private final UploadBuffer buffer;
     private final UploadWindow window;
@@ -132,12 +133,12 @@ final class SnapshotUpload implements SnapshotTransfer {
     SnapshotUpload(
             PeerEnvironment environment,
             Peer peer,
-            SnapshotScheduler pacing,
+            SnapshotScheduler.Share pacing,
             SnapshotClient client,
             Message message,
             SourceReader data,
             SnapshotDelivery delivery,
-            Runnable fallback) {
+            Consumer<RaftTransportException> fallback) {
         this.environment = environment;
         this.scheduler = environment.scheduler();
         this.peer = peer;
@@ -148,9 +149,12 @@ final class SnapshotUpload implements SnapshotTransfer {
         this.delivery = delivery;
         this.meter = delivery.meter();
         this.fallback = fallback;
-        int maxPartBytes = UploadRequest.maxPartBytes(environment.received().maxBytes());
+        // The buffer has the parts in flight, and the next one.
+        int parts = UploadRequest.MAX_PARTS + 1;
+        int maxPartBytes =
+                UploadRequest.partBytes(pacing.bufferBytes(environment.received().maxBytes()) / parts);
         owner = new LimitedExecutor(environment.executor(), 1);
-        buffer = new UploadBuffer(message, data.size(), (UploadRequest.MAX_PARTS + 1) * maxPartBytes);
+        buffer = new UploadBuffer(message, data.size(), parts * maxPartBytes);
         window = new UploadWindow(maxPartBytes);
         backoff = new Backoff(MIN_PAUSE_NANOS, MAX_PAUSE_NANOS, environment.random());
         retryLog = new LogLimiter(scheduler::nanoTime);
@@ -259,7 +263,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         freeCompressor();
         compressor = agreed.map(algorithm -> new PartCompressor(algorithm, scheduler))
                 .orElse(null);
-        delivery.negotiated(agreed.map(Compression::name));
+        delivery.negotiated(true, agreed.map(Compression::name));
         phase = Phase.MATCH;
     }
 
@@ -355,8 +359,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         if (reserved > 0) {
             return true;
         }
-        int wanted =
-                Math.min(window.partBytes(), pacing.pieceBytes(2 * window.roundTripNanos() / UploadRequest.MAX_PARTS));
+        int wanted = pacing.pieceBytes(window.partBytes(), 2 * window.roundTripNanos() / UploadRequest.MAX_PARTS);
         long available = buffer.end() - sent;
         // As Nagle's algorithm: a short part goes only while nothing else is in flight.
         if (available == 0 || (available < wanted && !buffer.isAllRead() && !inFlight.isEmpty())) {
@@ -443,7 +446,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             ended(() -> {
                 if (upload == null) {
                     stop();
-                    fallback.run();
+                    fallback.accept(cause);
                 } else {
                     // A proxy that has no route while the peer restarts.
                     retry(RetryReason.CONNECTION, cause);

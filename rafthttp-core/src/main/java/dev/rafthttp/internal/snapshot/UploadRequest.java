@@ -21,7 +21,12 @@ public sealed interface UploadRequest {
 
     /** The largest part for a member with so much memory for receiving: the parts of an upload take an eighth of it. */
     static int maxPartBytes(long receiveBytes) {
-        return (int) Math.max(MIN_PART_BYTES, Math.min(MAX_PART_BYTES, receiveBytes / 8 / MAX_PARTS));
+        return partBytes(receiveBytes / 8 / MAX_PARTS);
+    }
+
+    /** The valid size of a part that is nearest to a wanted one. */
+    static int partBytes(long wanted) {
+        return (int) Math.max(MIN_PART_BYTES, Math.min(MAX_PART_BYTES, wanted));
     }
 
     /**

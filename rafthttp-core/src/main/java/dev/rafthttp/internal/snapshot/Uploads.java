@@ -15,6 +15,7 @@ import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -172,10 +173,6 @@ public final class Uploads {
         List<InboundUpload> own = uploads.stream()
                 .filter(upload -> upload.sender().id().equals(sender.id()))
                 .toList();
-        if (own.stream().filter(InboundUpload::isActive).count() >= Peer.MAX_SNAPSHOTS) {
-            throw new SnapshotRejectedException(
-                    Refusal.SNAPSHOTS_TOO_MANY, Peer.MAX_SNAPSHOTS + " from peer " + sender.id() + " already");
-        }
         List<InboundUpload> small =
                 own.stream().filter(upload -> upload.received() < SMALL_BYTES).toList();
         long smallOfGroup =
@@ -187,6 +184,7 @@ public final class Uploads {
                             + sender.id() + " within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos()) + " ms");
         }
         directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
+        freeSlot(sender, own.stream().filter(InboundUpload::isActive).toList());
         LOG.info(
                 "receiving the snapshot{} of term {} and index {} from member {}",
                 LogText.ofGroup(offer.group()),
@@ -199,9 +197,22 @@ public final class Uploads {
         return upload;
     }
 
+    /** A sender runs fewer uploads than it has slots. So if all are taken, it has abandoned some, as by a restart. */
+    private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
+        if (active.size() >= Peer.MAX_SNAPSHOTS) {
+            active.stream()
+                    .filter(upload -> upload.idleNanos() >= 0)
+                    .max(Comparator.comparingLong(InboundUpload::idleNanos))
+                    .orElseThrow(() -> new SnapshotRejectedException(
+                            Refusal.SNAPSHOTS_TOO_MANY,
+                            "Raft has yet to take " + active.size() + " from peer " + sender.id()))
+                    .suspend();
+        }
+    }
+
     private void dropIdle() {
         for (InboundUpload upload : List.copyOf(uploads)) {
-            if (upload.isIdle(timeoutNanos())) {
+            if (upload.idleNanos() > timeoutNanos()) {
                 upload.suspend();
                 uploads.remove(upload);
                 byId.remove(upload.id());

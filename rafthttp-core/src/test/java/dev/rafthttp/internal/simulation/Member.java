@@ -52,6 +52,9 @@ final class Member implements RaftCallback {
     /** Null if it takes none. */
     @Nullable Uploads uploads;
 
+    /** Until it is completed, Raft takes no snapshot. */
+    CompletableFuture<Void> snapshotStall = CompletableFuture.completedFuture(null);
+
     /** The requests of uploads that have no response yet. */
     int heldRequests;
 
@@ -206,6 +209,9 @@ final class Member implements RaftCallback {
         }
         world.require(received.bytes() <= received.maxBytes(), () -> "above the memory limit: " + received);
         interleave();
+        if (message.getType() == MessageType.MsgSnap && !snapshotStall.isDone()) {
+            return snapshotStall;
+        }
         if (envelope.group() == STALLED_GROUP && !stall.isDone()) {
             return stall;
         }

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Messages flow while faults happen. {@link Checker} and {@link Link#check} hold after every step, in all phases.
  *   <li>The faults end. Every lane must get a stream again and empty its queue, and no other connection may stay open.
  *   <li>Every message must arrive, sooner than a link heartbeat could push it out, and also while streams are renewed. A
- *       snapshot must arrive. A group whose Raft takes nothing must hold up no other.
+ *       snapshot must arrive, also while other peers stall theirs. A group whose Raft takes nothing must hold up no other.
  *   <li>Everything is closed. Each message must be accounted for, and no memory, compressor, connection, timer or file may be left.
  * </ol>
  */
@@ -473,20 +473,38 @@ final class Simulation {
         checker.requireArrived(first);
     }
 
-    /** From the member that has sent the others, if it can, so that a place that was not given back shows. */
+    /**
+     * From the member that has sent the others, if it can, so that a slot that was not given back shows. Its other peers
+     * take no snapshot meanwhile, which must not hold this one up.
+     */
     private void snapshotWithoutFaults() {
-        members.stream()
+        List<Link> uploading = members.stream()
                 .flatMap(member -> member.links().stream())
                 .filter(link -> link.peer.dialect() == Dialect.PUSH && member(link.to).uploads != null)
-                .max(Comparator.comparingInt(snapshots::sentBetween))
-                .ifPresent(link -> {
-                    snapshots.sendWithoutFaults(link);
-                    for (int i = 0; !link.isIdle(); i++) {
-                        world.require(i < 40, () -> "a snapshot does not end: " + link.peer.status());
-                        world.failIfViolated();
-                        pass(50 * World.MILLIS);
-                    }
-                });
+                .toList();
+        uploading.stream().max(Comparator.comparingInt(snapshots::sentBetween)).ifPresent(healthy -> {
+            CompletableFuture<Void> stall = new CompletableFuture<>();
+            List<Link> stalled = uploading.stream()
+                    .filter(link -> link.owner.equals(healthy.owner) && !link.equals(healthy))
+                    .toList();
+            for (Link link : stalled) {
+                member(link.to).snapshotStall = stall;
+                snapshots.sendWithoutFaults(link);
+                checker.saw("snapshot: beside a stalled peer");
+            }
+            snapshots.sendWithoutFaults(healthy);
+            awaitSnapshots(healthy);
+            stall.complete(null);
+            stalled.forEach(this::awaitSnapshots);
+        });
+    }
+
+    private void awaitSnapshots(Link link) {
+        for (int i = 0; !link.isIdle(); i++) {
+            world.require(i < 40, () -> "a snapshot does not end: " + link.peer.status());
+            world.failIfViolated();
+            pass(50 * World.MILLIS);
+        }
     }
 
     // Phase 4.

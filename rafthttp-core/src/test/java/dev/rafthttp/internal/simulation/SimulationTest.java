@@ -69,6 +69,7 @@ class SimulationTest {
                             "renewed INBOUND ETCD",
                             "snapshot: seekable",
                             "snapshot: stream",
+                            "snapshot: beside a stalled peer",
                             "snapshot: not enough space",
                             "snapshot: is a stream",
                             "snapshot: was removed",

@@ -157,7 +157,7 @@ final class SnapshotRequests implements SnapshotClient {
     /** Stands in for etcd's single request, whose code is in the other modules. */
     @Override
     public SnapshotTransfer post(
-            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler pacing) {
+            Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
         CompletableFuture<Void> outcome = new CompletableFuture<>();
         return new SnapshotTransfer() {
             @Override

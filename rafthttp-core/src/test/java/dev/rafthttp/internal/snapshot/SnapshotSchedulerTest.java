@@ -2,72 +2,118 @@ package dev.rafthttp.internal.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.ClusterId;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler.Share;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SnapshotSchedulerTest {
-    private final List<String> started = new ArrayList<>();
-    private final Map<String, SnapshotScheduler.Ticket> tickets = new HashMap<>();
+    private static final int RATE = 1 << 20;
 
-    private static SnapshotScheduler scheduler(int concurrent) {
-        return new SnapshotScheduler(
-                TestConfig.of(new MemberId(1), new ClusterId(1))
-                        .concurrentSnapshots(concurrent)
-                        .build(),
-                new VirtualScheduler());
-    }
+    private final List<Snapshot> started = new ArrayList<>();
+    private final VirtualScheduler time = new VirtualScheduler();
+    private final SnapshotScheduler scheduler = new SnapshotScheduler(PeerFixture.config(config -> config), time);
+    private final Share slow = scheduler.newShare();
+    private final Share healthy = scheduler.newShare();
 
-    private void enqueue(SnapshotScheduler scheduler, long peer, int count) {
-        for (int i = 0; i < count; i++) {
-            String name = peer + "/" + i;
-            SnapshotScheduler.Ticket ticket = scheduler.new Ticket(new MemberId(peer), i, () -> started.add(name));
-            tickets.put(name, ticket);
-            ticket.enqueue();
+    /** Sends as fast as the rate allows, if there is one. */
+    private final class Snapshot implements SnapshotScheduler.Ticket {
+        private final Share share;
+        private final long group;
+        private long sent;
+
+        Snapshot(Share share, long group) {
+            this.share = share;
+            this.group = group;
+            share.enqueue(this);
+        }
+
+        @Override
+        public long group() {
+            return group;
+        }
+
+        @Override
+        public void start() {
+            started.add(this);
+        }
+
+        void sendForEver() {
+            int bytes = share.pieceBytes(UploadRequest.MAX_PART_BYTES, 0);
+            time.schedule(
+                    () -> {
+                        sent += bytes;
+                        sendForEver();
+                    },
+                    share.reserve(bytes));
         }
     }
 
-    @Test
-    void shouldLetPeersTakeTurnsWhenOneHasManySnapshotsToGet() {
-        SnapshotScheduler scheduler = scheduler(1);
-        enqueue(scheduler, 2, 1000);
-        enqueue(scheduler, 3, 2);
-
-        for (int i = 0; i < 5; i++) {
-            Objects.requireNonNull(tickets.get(started.get(i))).release();
-        }
-
-        assertThat(started).containsExactly("2/0", "2/1", "3/0", "2/2", "3/1", "2/3");
+    private void enqueue(Share share, int groups) {
+        IntStream.range(0, groups).forEach(group -> new Snapshot(share, group));
     }
 
     @Test
-    void shouldKeepAPlaceForAQuickPeerWhenTheSnapshotsOfAnotherStall() {
-        SnapshotScheduler scheduler = scheduler(4);
-        enqueue(scheduler, 2, 1000);
-        enqueue(scheduler, 3, 1000);
+    void shouldStartAtOnceWhenAnotherPeerHasAThousandSnapshotsThatStall() {
+        enqueue(slow, 1000);
 
-        for (String ended : List.of("2/0", "3/0", "3/1", "3/2")) {
-            Objects.requireNonNull(tickets.get(ended), ended).release();
-        }
+        Snapshot small = new Snapshot(healthy, 9);
 
-        assertThat(started).containsExactly("2/0", "2/1", "2/2", "2/3", "3/0", "3/1", "3/2", "3/3");
+        assertThat(started).hasSize(5).endsWith(small);
     }
 
     @Test
-    void shouldSendNoMoreToOnePeerThanItTakesAtATime() {
-        SnapshotScheduler scheduler = scheduler(16);
+    void shouldStartTheNextOfAGroupOnlyWhenItsFirstHasEnded() {
+        Snapshot first = new Snapshot(slow, 0);
+        Snapshot second = new Snapshot(slow, 0);
+        Snapshot other = new Snapshot(slow, 1);
+        assertThat(started).containsExactly(first, other);
 
-        enqueue(scheduler, 2, 20);
-        enqueue(scheduler, 3, 1);
+        slow.release(first);
 
-        assertThat(started).hasSize(Peer.MAX_SNAPSHOTS + 1).endsWith("3/0");
+        assertThat(started).containsExactly(first, other, second);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {RATE, 100 * RATE})
+    void shouldGivePeersEqualRatesWhenOneHasMoreSnapshots(int rate) {
+        scheduler.setRate(rate);
+        enqueue(slow, 4);
+        Snapshot only = new Snapshot(healthy, 0);
+        started.forEach(Snapshot::sendForEver);
+
+        time.advance(Duration.ofSeconds(10));
+
+        assertThat(only.sent / 10.0 / rate).isBetween(0.47, 0.53);
+        assertThat(started.stream().mapToLong(each -> each.sent).sum() / 10.0 / rate)
+                .isBetween(0.97, 1.03);
+    }
+
+    @Test
+    void shouldLetNoSenderWaitForFiveSecondsWhenTheRateIsLoweredToTheMinimum() {
+        IntStream.range(0, 50).forEach(peer -> enqueue(scheduler.newShare(), 4));
+        scheduler.setRate(RaftTransport.MIN_SNAPSHOT_RATE);
+
+        // Pieces that were sized while there was no limit.
+        assertThat(started)
+                .allSatisfy(each -> assertThat(Duration.ofNanos(each.share.reserve(UploadRequest.MAX_PART_BYTES)))
+                        .isLessThan(Duration.ofSeconds(4)));
+    }
+
+    @Test
+    void shouldDivideTheMemoryAmongTheSlotsOfThePresentPeers() {
+        enqueue(slow, 4);
+        assertThat(healthy.bufferBytes(800)).isEqualTo(100);
+
+        slow.close();
+
+        assertThat(healthy.bufferBytes(800)).isEqualTo(200);
     }
 }

@@ -84,7 +84,7 @@ class SnapshotUploadTest {
 
         @Override
         public SnapshotTransfer post(
-                Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler rate) {
+                Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share rate) {
             throw new AssertionError("the peer takes uploads");
         }
     }
@@ -198,6 +198,18 @@ class SnapshotUploadTest {
     }
 
     @Test
+    void shouldTakeASnapshotWhenEarlierProcessesOfItsSenderHaveAbandonedAllSlots() {
+        for (int index = 10; index < 10 + Peer.MAX_SNAPSHOTS; index++) {
+            receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, -1), response -> {});
+        }
+
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+        receiver.pass(ofSeconds(1));
+
+        assertThat(outcome).isCompleted();
+    }
+
+    @Test
     void shouldQueueWhenAnotherSnapshotOfTheGroupIsUnderWay() {
         pacing.setRate(SLOW);
         List<CompletableFuture<Void>> outcomes = Stream.of(1, 1, 2, 3)
@@ -211,18 +223,6 @@ class SnapshotUploadTest {
         receiver.pass(ofSeconds(70));
 
         assertThat(outcomes).allSatisfy(outcome -> assertThat(outcome).isCompleted());
-    }
-
-    @Test
-    void shouldLetNoSenderWaitForFiveSecondsWhenTheRateIsLoweredToTheMinimum() {
-        pacing.setRate(SLOW);
-
-        // Pieces that were sized while there was no limit.
-        for (int i = 0; i < 16; i++) {
-            assertThat(Duration.ofNanos(pacing.reserve(UploadRequest.MAX_PART_BYTES)))
-                    .isLessThan(ofSeconds(4));
-        }
-        assertThat(pacing.pieceBytes(Long.MAX_VALUE)).isLessThanOrEqualTo(SLOW / 4);
     }
 
     @Test

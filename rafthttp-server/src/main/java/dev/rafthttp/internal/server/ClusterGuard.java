@@ -284,6 +284,14 @@ final class ClusterGuard {
         return environment.received().shareOf(proved).open();
     }
 
+    /** An account for a part of an upload. Also without certificates, one peer's parts leave memory for the others. */
+    MemoryBudget.Charge uploadCharge(Peer sender) {
+        MemoryBudget budget = binding.templates().isEmpty()
+                ? environment.received().shareOf(Optional.empty())
+                : environment.received();
+        return budget.shareOf(Optional.of(sender.id())).open();
+    }
+
     private Peer known(MemberId id, HttpServletRequest request) throws RefusedException {
         checkNotRemoved(id);
         if (registry.find(id).isEmpty()) {

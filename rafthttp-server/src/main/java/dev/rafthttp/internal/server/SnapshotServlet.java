@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.Checksums;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
@@ -116,6 +118,9 @@ final class SnapshotServlet extends HttpServlet {
             throws RefusedException {
         Message message = body.readMessage(environment.config().maxPostBytes(), charge);
         Peer peer = guard.checkSnapshot(message, sender, request);
+        if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
+            throw notSaved(new IOException("checksums are required, so the snapshot must come as an upload"));
+        }
         Uploads receiving = uploads.orElseThrow(() -> notSaved(new IOException("snapshots are not stored here")));
         SnapshotReceipt receipt = begin(message, peer);
         StagedSnapshot staged = receiving.stage();

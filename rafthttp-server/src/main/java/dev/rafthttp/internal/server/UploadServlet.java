@@ -129,7 +129,7 @@ final class UploadServlet extends HttpServlet {
         }
         // A proxy may pass a body on in chunks, without its length.
         int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
-        MemoryBudget.Charge charge = guard.charge(Optional.of(sender));
+        MemoryBudget.Charge charge = guard.uploadCharge(sender);
         try {
             charge.expect(capacity);
         } catch (MemoryLimitException e) {
@@ -140,10 +140,7 @@ final class UploadServlet extends HttpServlet {
             charge.close();
             respond(exchange, result);
         });
-        new ContentReader(
-                        Exchanges.body(request),
-                        environment.executor(),
-                        new Body(exchange, capacity, isCompressed ? limit : 0, charge, whole))
+        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, capacity, charge, whole))
                 .start();
     }
 
@@ -166,7 +163,6 @@ final class UploadServlet extends HttpServlet {
     private final class Body implements ContentReader.Sink {
         private final AsyncContext exchange;
         private final int capacity;
-        private final int maxDecompressed;
         private final List<ByteBuffer> pieces = new ArrayList<>();
         private final MemoryBudget.Charge charge;
         private final Consumer<List<ByteBuffer>> whole;
@@ -176,16 +172,9 @@ final class UploadServlet extends HttpServlet {
         private ByteBuffer last = ByteBuffer.allocate(0);
         private int length;
 
-        /** @param maxDecompressed what the body may become, which is charged before it exists */
-        Body(
-                AsyncContext exchange,
-                int capacity,
-                int maxDecompressed,
-                MemoryBudget.Charge charge,
-                Consumer<List<ByteBuffer>> whole) {
+        Body(AsyncContext exchange, int capacity, MemoryBudget.Charge charge, Consumer<List<ByteBuffer>> whole) {
             this.exchange = exchange;
             this.capacity = capacity;
-            this.maxDecompressed = maxDecompressed;
             this.charge = charge;
             this.whole = whole;
         }
@@ -220,12 +209,6 @@ final class UploadServlet extends HttpServlet {
 
         @Override
         public void end() {
-            try {
-                charge.cover((long) length + maxDecompressed);
-            } catch (MemoryLimitException e) {
-                failed(outOfMemory(e));
-                return;
-            }
             pieces.forEach(ByteBuffer::flip);
             whole.accept(pieces);
         }

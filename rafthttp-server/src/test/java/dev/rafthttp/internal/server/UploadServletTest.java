@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -75,6 +76,10 @@ class UploadServletTest {
     }
 
     private Request part(byte[] body) {
+        return part(location, body);
+    }
+
+    private static Request part(String location, byte[] body) {
         int checksum = Part.of("", 0, List.of(ByteBuffer.wrap(body))).crc32c();
         return request("PATCH", location)
                 .with(UploadHeaders.OFFSET, "0")
@@ -97,6 +102,40 @@ class UploadServletTest {
 
         peer.close();
         await().until(() -> budget.bytes() == 0);
+    }
+
+    @Test
+    void shouldTakeAPartWhenTheUploadsOfAnotherPeerHoldAllTheMemoryThatTheyCan() throws IOException {
+        MemberId greedy = new MemberId(3);
+        member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));
+        MemoryBudget share = budget.shareOf(Optional.empty()).shareOf(Optional.of(greedy));
+        byte[] body = new byte[UploadRequest.MAX_PART_BYTES];
+        try (MemoryBudget.Charge held = share.open();
+                ScriptedPeer other = new ScriptedPeer(member.urls().get(0))) {
+            held.cover(share.maxBytes() - MemoryBudget.FREE_BYTES);
+            Request offer = request("POST", Protocol.UPLOADS_PATH)
+                    .with(Protocol.SERVER_FROM, "3")
+                    .with(UploadHeaders.SNAPSHOT, "1-1");
+            String upload = await().until(
+                            () -> {
+                                other.send(offer.bytes());
+                                return other.readResponse().header("Location");
+                            },
+                            Objects::nonNull);
+            other.send(part(upload, body)
+                    .with(Protocol.SERVER_FROM, "3")
+                    .with("Content-Length", Integer.toString(body.length))
+                    .with("Expect", "100-continue")
+                    .bytes());
+            assertThat(other.readHeaders().status()).isEqualTo(503);
+
+            peer.send(part(body)
+                    .with("Content-Length", Integer.toString(body.length))
+                    .bytes());
+            peer.send(body);
+
+            assertThat(peer.readResponse().status()).isEqualTo(204);
+        }
     }
 
     @ParameterizedTest

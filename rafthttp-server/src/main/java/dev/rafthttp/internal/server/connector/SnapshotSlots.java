@@ -16,7 +16,10 @@ import java.util.function.LongSupplier;
  * <p>Any thread. Guarded by its own lock.
  */
 public final class SnapshotSlots {
-    /** More than a member ever receives at once, and few of the 200 threads, which other requests need too. */
+    /**
+     * More than a member ever receives at once, and few of the 200 threads, which other requests need too.
+     * A sender that has none gets one beyond this.
+     */
     static final int ALL = 32;
 
     /** As many as our transport sends to one peer. */
@@ -58,7 +61,7 @@ public final class SnapshotSlots {
     public synchronized Optional<String> take(Optional<MemberId> peer) {
         long now = nanoTime.getAsLong();
         Sender sender = senders.computeIfAbsent(peer, any -> new Sender(now));
-        if (taken >= ALL) {
+        if (taken >= ALL && sender.taken > 0) {
             return Optional.of(ALL + " snapshots are being received already");
         }
         if (sender.taken >= PER_SENDER) {

@@ -34,11 +34,12 @@ class SnapshotSlotsTest {
     }
 
     @Test
-    void shouldRefuseEverybodyWhenAllSlotsAreTaken() {
+    void shouldAdmitOnlyTheFirstOfASenderWhenAllSlotsAreTaken() {
         for (int i = 0; i < SnapshotSlots.ALL; i++) {
             assertThat(slots.take(peer(1 + i / SnapshotSlots.PER_SENDER))).isEmpty();
         }
 
+        assertThat(slots.take(peer(100))).isEmpty();
         assertRefused(peer(100), "32 snapshots are being received already");
     }
 

@@ -47,9 +47,9 @@ public final class SidecarFollower extends FollowerMember {
     @Override
     void takeSnapshotData(Message snapshot) {
         SnapshotMetadata of = snapshot.getSnapshot().getMetadata();
-        try (InputStream arrived = client.readSnapshot(of.getTerm(), of.getIndex())) {
+        try (InputStream arrived = client.readSnapshot(0, of.getTerm(), of.getIndex())) {
             Files.copy(arrived, snapshotData, StandardCopyOption.REPLACE_EXISTING);
-            client.deleteSnapshot(of.getTerm(), of.getIndex());
+            client.deleteSnapshot(0, of.getTerm(), of.getIndex());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

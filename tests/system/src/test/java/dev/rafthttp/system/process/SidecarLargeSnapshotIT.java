@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.RecordingCallback;
@@ -74,7 +75,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
 
         Future<byte[]> sent = threads.submit(() -> {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            a.sendSnapshot(message.build(), new DigestInputStream(new GeneratedData(39, SIZE), digest));
+            a.sendSnapshot(Envelope.of(message.build()), new DigestInputStream(new GeneratedData(39, SIZE), digest));
             return digest.digest();
         });
         for (int fault = 1; fault <= FAULTS; fault++) {
@@ -100,12 +101,12 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
         assertThat(last.get().state()).as(sender.output()).isEqualTo("finished");
         assertThat(link.bytes).hasValueLessThanOrEqualTo(SIZE + SIZE / 10);
         MessageDigest received = MessageDigest.getInstance("SHA-256");
-        try (InputStream data = new DigestInputStream(b.readSnapshot(1, 9), received)) {
+        try (InputStream data = new DigestInputStream(b.readSnapshot(0, 1, 9), received)) {
             data.transferTo(OutputStream.nullOutputStream());
         }
         assertThat(received.digest()).isEqualTo(sent.get());
         await().atMost(STEP).until(() -> !raftB.processed().isEmpty());
-        assertThat(b.deleteSnapshot(1, 9)).isTrue();
+        assertThat(b.deleteSnapshot(0, 1, 9)).isTrue();
         assertThat(raftB.processed()).containsExactly(message.build());
         assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
         for (String member : List.of("a", "b")) {
