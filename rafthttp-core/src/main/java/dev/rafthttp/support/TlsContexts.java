@@ -12,7 +12,7 @@ import javax.net.ssl.SSLContext;
 /**
  * Turns PEM files into {@link SSLContext}s, for a server or client of your own, such as one that hosts the transport's
  * servlets. A context has the certificate, the trusted CAs, the revocation lists and the allowed names. Protocol
- * versions, cipher suites and client authentication are settings of your server or client.
+ * versions and client authentication are settings of your server or client.
  */
 public final class TlsContexts {
     private TlsContexts() {}

@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param crlFile the lists of certificates that the CAs have revoked; empty: none is revoked
  * @param binding which members a certificate may speak for. Peers that dial are checked only if they must have a
  *     certificate
- * @param protocol the versions and cipher suites to speak
+ * @param minVersion the oldest version of TLS to accept. Cipher suites are those that the JVM and Jetty consider safe
  * @param renewal within which time after a change of the files, or of a peer's certificate, this member opens the
  *     streams again that it has dialled; more than 0
  */
@@ -30,7 +30,7 @@ public record PeerTls(
         AllowedPeers allowed,
         Optional<Path> crlFile,
         MemberBinding binding,
-        TlsProtocol protocol,
+        TlsVersion minVersion,
         Duration renewal) {
 
     /** Long enough that many members do not open all their streams at once, and short beside any certificate's life. */
@@ -70,22 +70,13 @@ public record PeerTls(
                 AllowedPeers.ANY,
                 Optional.empty(),
                 MemberBinding.BY_HOST,
-                TlsProtocol.ANY,
+                TlsVersion.TLS_1_2,
                 DEFAULT_RENEWAL);
     }
 
     /** This member has no certificate, and verifies the peers that it dials by these CAs. Only for dialling: its listener is plain. */
     public static PeerTls trusting(Path trustedCaFile) {
-        return new PeerTls(
-                NO_FILE,
-                NO_FILE,
-                Optional.of(trustedCaFile),
-                false,
-                AllowedPeers.ANY,
-                Optional.empty(),
-                MemberBinding.BY_HOST,
-                TlsProtocol.ANY,
-                DEFAULT_RENEWAL);
+        return of(NO_FILE, NO_FILE).withTrustedCa(trustedCaFile);
     }
 
     /**
@@ -101,8 +92,14 @@ public record PeerTls(
                 AllowedPeers.ANY,
                 Optional.empty(),
                 MemberBinding.BY_HOST,
-                TlsProtocol.ANY,
+                TlsVersion.TLS_1_2,
                 DEFAULT_RENEWAL);
+    }
+
+    /** A copy that verifies peers against these CAs instead of the JVM's trust store. */
+    public PeerTls withTrustedCa(Path file) {
+        return new PeerTls(
+                certFile, keyFile, Optional.of(file), clientCertAuth, allowed, crlFile, binding, minVersion, renewal);
     }
 
     /** Whether this member has a certificate to show; see {@link #NO_FILE}. */
@@ -117,7 +114,7 @@ public record PeerTls(
      */
     public PeerTls allowing(AllowedPeers peers) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, peers, crlFile, binding, protocol, renewal);
+                certFile, keyFile, trustedCaFile, clientCertAuth, peers, crlFile, binding, minVersion, renewal);
     }
 
     /**
@@ -135,7 +132,7 @@ public record PeerTls(
                 allowed,
                 Optional.of(file),
                 binding,
-                protocol,
+                minVersion,
                 renewal);
     }
 
@@ -145,13 +142,13 @@ public record PeerTls(
      */
     public PeerTls boundBy(MemberBinding names) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, names, protocol, renewal);
+                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, names, minVersion, renewal);
     }
 
-    /** A copy with these versions and cipher suites. */
-    public PeerTls speaking(TlsProtocol versions) {
+    /** A copy that accepts no older version of TLS. Default TLS 1.2. */
+    public PeerTls withMinVersion(TlsVersion version) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, versions, renewal);
+                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, version, renewal);
     }
 
     /**
@@ -160,7 +157,7 @@ public record PeerTls(
      * @throws IllegalArgumentException if it is not positive
      */
     public PeerTls renewingWithin(Duration time) {
-        return new PeerTls(certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, protocol, time);
+        return new PeerTls(certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, minVersion, time);
     }
 
     /**

@@ -30,9 +30,12 @@ public enum TlsVersion {
                         () -> new IllegalArgumentException("\"" + text + "\": expected one of " + List.of(values())));
     }
 
-    /** Its name in Java's TLS. */
-    public String javaName() {
-        return "TLSv" + number;
+    /** The JSSE names of this version and all newer ones. */
+    public String[] andNewer() {
+        return Arrays.stream(values())
+                .filter(version -> version.compareTo(this) >= 0)
+                .map(version -> "TLSv" + version.number)
+                .toArray(String[]::new);
     }
 
     /** Its name in etcd's options. */

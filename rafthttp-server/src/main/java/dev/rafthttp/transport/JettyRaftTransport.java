@@ -21,12 +21,15 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.tls.TlsFilesException;
+import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsFileException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -84,9 +87,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      *     {@link Builder#streamTimeout}
      */
     void mountOn(ServletContextHandler context);
-
-    /** The effective memory limits, configured or derived from the heap. */
-    HeapLimits limits();
 
     /**
      * The threads on which all peers depend, by name: the timer, the pool, the writers and each selector. For health
@@ -275,10 +275,12 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /**
          * Listens with TLS, and presents the certificate to peers with {@code https} URLs. The files are reloaded when
          * they change. Default: listens without TLS, and verifies {@code https} peers against the JVM's trust store.
+         *
+         * @throws TlsFileException if a file cannot be used
          */
         public Builder tls(PeerTls files) {
             check(files.hasCertificate(), "listening with TLS needs a certificate: add one, or use dialTls");
-            tlsFiles = files;
+            tlsFiles = readable(files);
             listensWithTls = true;
             return this;
         }
@@ -303,10 +305,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          *
          * @param files without {@link PeerTls#clientCertAuth}; {@link PeerTls#trusting} if this member needs no
          *     certificate. They are reloaded when they change
+         * @throws TlsFileException if a file cannot be used
          */
         public Builder dialTls(PeerTls files) {
             check(!files.clientCertAuth(), "client certificates are required, but a plain listener cannot check one");
-            tlsFiles = files;
+            tlsFiles = readable(files);
             onlyDialsWithTls = true;
             return this;
         }
@@ -478,7 +481,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Creates the transport. Nothing runs before {@link RaftTransport#start}.
          *
          * @param callback the Raft node
-         * @throws IllegalArgumentException if settings contradict each other, or a TLS file cannot be used
+         * @throws IllegalArgumentException if settings contradict each other
          * @throws IllegalStateException if the version of Jetty is not supported
          */
         public JettyRaftTransport build(RaftCallback callback) {
@@ -489,22 +492,25 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     tlsFiles == null || tlsContext == null,
                     "both TLS files and an SSLContext are set: expected only one of them");
-            ReceiveBudget budget = receiveBudget != null ? receiveBudget : defaultBudget();
-            TransportRuntime runtime = new TransportRuntime(
-                    config(limits(budget.memory.maxBytes())), callback, listeners, coupler, budget.memory);
+            HeapLimits limits = limits();
+            ReceiveBudget budget = receiveBudget != null ? receiveBudget : new ReceiveBudget(limits.receiveBytes());
+            TransportRuntime runtime =
+                    new TransportRuntime(config(limits), callback, listeners, coupler, budget.memory);
             JettyRaftTransport transport = new ListeningTransport(runtime, addresses, Optional.ofNullable(snapshots));
             peers.forEach(transport::addPeer);
             return transport;
         }
 
-        private ReceiveBudget defaultBudget() {
+        private long defaultBudget() {
             long needed = Math.max(
                     (long) BUDGET_PER_MESSAGE * requireNonNullElse(maxMessageBytes, 0),
                     (long) BUDGET_PER_POST * requireNonNullElse(maxPostBytes, 0));
-            return new ReceiveBudget(Math.max(needed, HeapLimits.OF_JVM.receiveBytes()));
+            return Math.max(needed, HeapLimits.OF_JVM.receiveBytes());
         }
 
-        private HeapLimits limits(long budget) {
+        /** The memory limits that a transport built now would have, as configured or as derived from the heap. */
+        public HeapLimits limits() {
+            long budget = receiveBudget != null ? receiveBudget.memory.maxBytes() : defaultBudget();
             return new HeapLimits(
                     fit("message", maxMessageBytes, HeapLimits.OF_JVM.messageBytes(), budget / BUDGET_PER_MESSAGE),
                     fit("post", maxPostBytes, HeapLimits.OF_JVM.postBytes(), budget / BUDGET_PER_POST),
@@ -554,6 +560,15 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     Optional.ofNullable(compression),
                     Optional.ofNullable(executor),
                     Optional.ofNullable(scheduler));
+        }
+
+        private static PeerTls readable(PeerTls files) {
+            try {
+                TlsMaterial.load(files);
+                return files;
+            } catch (TlsFilesException e) {
+                throw new TlsFileException(e.errors().get(0).path(), e);
+            }
         }
 
         private static int size(String what, long bytes, long heapAllows) {

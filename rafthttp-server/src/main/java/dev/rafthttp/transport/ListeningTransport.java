@@ -1,6 +1,5 @@
 package dev.rafthttp.transport;
 
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.RaftHttpServer;
@@ -55,11 +54,6 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     @Override
     public RaftServlets servlets() {
         return servlets;
-    }
-
-    @Override
-    public HeapLimits limits() {
-        return runtime.environment().config().limits();
     }
 
     @Override

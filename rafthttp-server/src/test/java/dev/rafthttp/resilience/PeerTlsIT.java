@@ -26,7 +26,7 @@ import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.tls.TlsVersion;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Files;
@@ -239,7 +239,7 @@ class PeerTlsIT {
                         AllowedPeers.ANY,
                         Optional.empty(),
                         MemberBinding.BY_HOST,
-                        TlsProtocol.ANY,
+                        TlsVersion.TLS_1_2,
                         PeerTls.DEFAULT_RENEWAL));
         PeerTls untrusted = new TestCa("other").mutual(folder, "unauthenticated client", "127.0.0.1");
         TestMember two =

@@ -85,7 +85,7 @@ class DiallingIT {
                         own.allowed(),
                         own.crlFile(),
                         own.binding(),
-                        own.protocol(),
+                        own.minVersion(),
                         own.renewal()));
             default -> builder;
         };

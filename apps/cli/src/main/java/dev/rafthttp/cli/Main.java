@@ -1,6 +1,5 @@
 package dev.rafthttp.cli;
 
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.check.CheckCommand;
 import dev.rafthttp.cli.decode.DecodeCommand;
 import dev.rafthttp.cli.options.CommandGroup;
@@ -17,7 +16,6 @@ import dev.rafthttp.cli.tap.TapCommand;
 import dev.rafthttp.cli.verify.VerifyNodeCommand;
 import java.io.PrintStream;
 import java.security.Security;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +57,9 @@ public final class Main {
     private static void uncaught(Thread thread, Throwable failure) {
         try {
             LoggerFactory.getLogger(Main.class).error("thread {} failed", thread.getName(), failure);
-            Logs.flush();
+            if (failure instanceof Error) {
+                Logs.close();
+            }
         } finally {
             if (failure instanceof Error) {
                 Runtime.getRuntime().halt(IN_DOUBT);
@@ -74,30 +74,26 @@ public final class Main {
      */
     static int run(
             String[] args, Map<String, String> environment, PrintStream out, PrintStream err, CountDownLatch stop) {
-        return Commands.run(args, environment, out, err, errors -> {
-            List<Object> all = new ArrayList<>(commands(errors, out, err, stop));
-            all.add(new CompletionCommand(errors, out, commands(errors, out, err, stop)));
-            return all;
-        });
+        return Commands.run(args, environment, out, err, commands(out, err, stop));
     }
 
-    /** The commands of this module. */
-    public static List<Object> commands(
-            ValidationErrors errors, PrintStream out, PrintStream err, CountDownLatch stop) {
+    /** All commands, in the order of the help. */
+    public static List<Object> commands(PrintStream out, PrintStream err, CountDownLatch stop) {
         return List.of(
-                new SidecarCommand(errors, stop),
-                new RelayCommand(errors, stop),
-                new StatusCommand(errors, out),
-                new TapCommand(errors, out, stop),
-                new CheckCommand(errors, System.in, out, err),
+                new SidecarCommand(stop),
+                new RelayCommand(stop),
+                new StatusCommand(out),
+                new TapCommand(out, stop),
+                new CheckCommand(System.in, out, err),
                 new CommandGroup(
                         "insert",
-                        "Helps to put relays into a running etcd cluster.",
+                        "Insert relays into a running etcd cluster.",
                         List.of(
-                                new InsertPlanCommand(errors, System.in, out),
-                                new InsertCheckCommand(errors, out, stop))),
-                new DecodeCommand(errors, System.in, out, err),
-                new VerifyNodeCommand(errors, out, err, stop),
-                new MemberIdCommand(errors, out));
+                                new InsertPlanCommand(System.in, out),
+                                new InsertCheckCommand(out, stop))),
+                new DecodeCommand(System.in, out, err),
+                new VerifyNodeCommand(out, err, stop),
+                new MemberIdCommand(out),
+                new CompletionCommand(out, () -> commands(out, err, stop)));
     }
 }

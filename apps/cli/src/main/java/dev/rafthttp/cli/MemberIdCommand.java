@@ -1,11 +1,10 @@
 package dev.rafthttp.cli;
 
-import dev.rafthttp.admin.config.ValidationErrors;
+import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.MemberOptions;
 import java.io.PrintStream;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -14,36 +13,35 @@ import picocli.CommandLine.Option;
 /** {@code rafthttp member-id}: prints a member's ID and its cluster's, one per line. */
 @Command(
         name = "member-id",
-        description =
-                "Prints the IDs that etcd derives for a member and its cluster when the cluster is first started. A"
-                        + " member that joined later has another ID; \"etcdctl member list\" shows it.",
-        exitCodeList = {"0:the IDs were printed", Commands.EXIT_2})
+        description = "Print the member and cluster IDs that etcd derives from peer URLs. A member that joined later"
+                + " has another ID, which 'etcdctl member list' shows.",
+        exitCodeList = {
+            "0:Success",
+            Commands.EXIT_2
+        })
 @Examples("""
         rafthttp member-id --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390
         """)
 final class MemberIdCommand implements Callable<Integer> {
-    private final ValidationErrors errors;
     private final PrintStream out;
 
     @Mixin
-    private MemberOptions member;
+    private final MemberOptions member = new MemberOptions();
 
     @Option(
             names = "--decimal",
-            description = "print decimal IDs, as messages in JSON have them; everywhere else IDs are hexadecimal")
+            fallbackValue = "true",
+            description = "Print decimal IDs, as in JSON messages, instead of hexadecimal ones.")
     private boolean decimal;
 
-    MemberIdCommand(ValidationErrors errors, PrintStream out) {
-        this.errors = errors;
+    MemberIdCommand(PrintStream out) {
         this.out = out;
     }
 
     @Override
     public Integer call() {
-        MemberOptions.Cluster cluster = member.check("", errors);
-        errors.throwIfAny();
-        print("member", Objects.requireNonNull(cluster.self()).value());
-        print("cluster", cluster.id().value());
+        print("member", member.derivedId().value());
+        print("cluster", ClusterIdentity.clusterId(member.derivedIds().values()).value());
         return 0;
     }
 

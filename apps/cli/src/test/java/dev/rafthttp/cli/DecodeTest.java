@@ -207,16 +207,16 @@ class DecodeTest {
         assertThat(errLines()).singleElement().asString().endsWith("none: cannot be read: there is no such file");
     }
 
-    @Test
-    void shouldNameEveryErrorWhenOptionsAreWrong() {
-        int status = run("decode", "--stream=http", "--local=xyz");
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        --stream=message --local=xyz - | --local "xyz": expected 1 to 16 hexadecimal digits
+        --stream=http -                | --stream "http": expected msgappv2, message or snapshot
+        --stream=message               | Missing required parameter: 'FILE'
+        """)
+    void shouldNameTheOptionWhenOneIsInvalid(String options, String error) {
+        assertThat(run(("decode " + options).split(" ", -1))).isEqualTo(2);
 
-        assertThat(status).isEqualTo(2);
-        assertThat(errLines())
-                .containsExactly(
-                        "rafthttp decode: --local \"xyz\": expected 1 to 16 hexadecimal digits, as in 8e9e05c52164694d",
-                        "rafthttp decode: --stream \"http\": expected msgappv2, message or snapshot",
-                        "rafthttp decode: FILE is missing: expected a captured body, or - for standard input");
+        assertThat(errLines()).singleElement().asString().startsWith("rafthttp decode: " + error);
     }
 
     @Test

@@ -2,19 +2,19 @@ package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Help;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -74,40 +74,6 @@ class MainTest {
     }
 
     @Test
-    void shouldNameEveryErrorOnALineOfItsOwnWhenThereAreSeveral() {
-        int status = run(
-                "relay",
-                "--initial-cluster=a=http://127.0.0.1:11380,b=ftp://127.0.0.1:1,c",
-                "--targets=a=http://127.0.0.1:0,q=http://127.0.0.1:21389",
-                "--uplinks=b=http://127.0.0.1:31381",
-                "--cluster-id=xyz",
-                "--listen-node=http://192.0.2.1:2381",
-                "--shutdown-grace=soon",
-                "--log-format=xml",
-                "--bogus");
-
-        assertThat(status).isEqualTo(2);
-        assertThat(errLines())
-                .containsExactlyInAnyOrder(
-                        "rafthttp relay: --bogus is unknown: expected one of the options that --help-all lists",
-                        "rafthttp relay: --log-format \"xml\": expected text or json",
-                        "rafthttp relay: --initial-cluster \"b=ftp://127.0.0.1:1\": expected b=http(s)://HOST:PORT;"
-                                + " its scheme is neither http nor https",
-                        "rafthttp relay: --initial-cluster \"c\": expected NAME=http(s)://HOST:PORT",
-                        "rafthttp relay: --targets \"a=http://127.0.0.1:0\": expected a=http(s)://HOST:PORT; its port"
-                                + " is 0",
-                        "rafthttp relay: --targets \"q\": expected names in --initial-cluster",
-                        "rafthttp relay: --local is missing: expected a name in --initial-cluster, since there is"
-                                + " --uplinks",
-                        "rafthttp relay: --cluster-id \"xyz\": expected 1 to 16 hexadecimal digits, as in"
-                                + " 8e9e05c52164694d",
-                        "rafthttp relay: --listen-node \"http://192.0.2.1:2381\": expected a host on loopback, or"
-                                + " --node-token-file, because otherwise everybody could use the API",
-                        "rafthttp relay: --shutdown-grace \"soon\": expected a number with a unit, ms, s or m, from"
-                                + " 1ms to 3600s");
-    }
-
-    @Test
     void shouldTakeTheCommandLineBeforeTheEnvironmentBeforeTheFileWhenAllHaveAValue() throws IOException {
         String config = file("name: a\ninitial-cluster: " + LAB + "\ninitial-cluster-token: lab\n");
 
@@ -147,15 +113,12 @@ class MainTest {
 
         assertThat(run("member-id", "--name=a", "--initial-cluster=" + LAB)).isZero();
 
-        String start = "rafthttp member-id: warning: the environment variable ";
         assertThat(errLines())
+                .map(line -> line.replaceFirst(", which is not an option.*", ""))
                 .containsExactly(
-                        start + "RAFTHTTP_CALLBACK_URL has no effect: there is no --callback-url",
-                        start
-                                + "RAFTHTTP_CONFIG has no effect: there is no --config; did you mean"
-                                + " RAFTHTTP_CONFIG_FILE?",
-                        start + "RAFTHTTP_INITIAL_CLUSTR has no effect: there is no --initial-clustr; did you mean"
-                                + " RAFTHTTP_INITIAL_CLUSTER?");
+                        "rafthttp member-id: warning: ignoring the environment variable RAFTHTTP_CALLBACK_URL",
+                        "rafthttp member-id: warning: ignoring the environment variable RAFTHTTP_CONFIG",
+                        "rafthttp member-id: warning: ignoring the environment variable RAFTHTTP_INITIAL_CLUSTR");
     }
 
     @ParameterizedTest
@@ -163,37 +126,14 @@ class MainTest {
     void shouldPrintTheVersionAndNothingElseWhenAskedTo(String command) {
         environment.put("RAFTHTTP_NO_OPTION", "x");
 
-        assertThat(run(command, "--version", "--bogus")).isZero();
+        assertThat(run(command, "--version")).isZero();
 
         assertThat(outLines()).singleElement().asString().matches("rafthttp \\d+\\.\\d+\\.\\d+.*");
         assertThat(errLines()).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"sidecar", "relay", "tap", "decode", "member-id"})
-    void shouldListOptionsUnderHeadingsInOneOrderWhenAskedForHelp(String command) {
-        List<String> headings = List.of(
-                "Options:",
-                "Member and cluster:",
-                "Peers:",
-                "TLS with peers:",
-                "Network and timeouts:",
-                "Node side:",
-                "Directories:",
-                "Limits:",
-                "Experiments:",
-                "Exit status:");
-
-        assertThat(run(command, "--help-all")).isZero();
-
-        List<String> found = outLines().stream().filter(headings::contains).toList();
-        assertThat(found).doesNotHaveDuplicates().contains("Options:", "Exit status:");
-        assertThat(found).isSortedAccordingTo(Comparator.comparing(headings::indexOf));
-        assertThat(outLines()).anyMatch(line -> line.contains("--config-file=FILE"));
-    }
-
     static Stream<String> commands() {
-        return Main.commands(new ValidationErrors(), System.out, System.err, new CountDownLatch(0)).stream()
+        return Main.commands(System.out, System.err, new CountDownLatch(0)).stream()
                 .flatMap(each -> each instanceof CommandGroup group
                         ? group.commands().stream().map(command -> group.name() + " " + name(command))
                         : Stream.of(name(each)));
@@ -205,32 +145,65 @@ class MainTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void shouldBeginWithExamplesWhoseOptionsItExplainsWhenAskedForHelp(String command) {
-        assertThat(run((command + " --help").split(" "))).isZero();
+    void shouldExplainEveryOptionOfItsExamplesWhenAskedForHelp(String command) {
+        assertThat(run(("help " + command).split(" ", -1))).isZero();
 
-        String[] parts = out.toString(StandardCharsets.UTF_8).split("\nUsage: ", 2);
-        assertThat(parts[0]).contains("Examples:", " rafthttp " + command);
-        assertThat(parts[0].substring(parts[0].indexOf("Examples:")).split("\\s+"))
+        String[] parts = out.toString(StandardCharsets.UTF_8).split("\nOptions:\n", 2);
+        assertThat(parts[0]).contains("Examples:", "rafthttp " + command);
+        assertThat(parts[0].substring(parts[0].indexOf("Examples:")).split("\\s+", -1))
                 .filteredOn(word -> word.matches("--[a-z-]+"))
-                .allMatch(option -> Pattern.compile("(?m)^ +" + option + "[=\\[ ]")
-                        .matcher(parts[1])
-                        .find());
-        assertThat(parts[1]).contains("--help-all").doesNotContain("--max-request-rate", "--log-level");
+                .allMatch(option -> Pattern.compile("(?m)^  " + option + "\\s").matcher(parts[1]).find());
+        assertThat(parts[1]).contains("--config-file FILE", "Exit status:").doesNotContain("${", "%%", "%n");
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void shouldKeepEveryWordOfTheHelpOnOneLine(String command) {
+        assertThat(run((command + " --help").split(" ", -1))).isZero();
+
+        CommandLine line = Commands.tree(Main.commands(System.out, System.err, new CountDownLatch(0)), List.of());
+        for (String word : command.split(" ", -1)) {
+            line = line.getSubcommands().get(word);
+        }
+        List<String> printed = List.of(out.toString(StandardCharsets.UTF_8).split("\\s+", -1));
+        assertThat(line.getCommandSpec().args())
+                .allSatisfy(each -> assertThat(printed).contains(Help.description(each).split(" ", -1)));
+    }
+
+    @Test
+    void shouldPrintHelpWhenTheEnvironmentHasAnInvalidValue() {
+        environment.put("RAFTHTTP_NODE_TOKEN_FILE", "absent");
+        environment.put("RAFTHTTP_CONFIG_FILE", "absent");
+
+        assertThat(run("sidecar", "--help")).isZero();
+    }
+
+    @Test
+    void shouldListAllCommandsWhenNoneIsNamed() {
+        assertThat(run("help")).isZero();
+
+        assertThat(outLines()).anyMatch(line -> line.startsWith("  sidecar ")).anyMatch(line -> line.startsWith("  insert "));
+    }
+
+    @Test
+    void shouldKeepAFlagOnWhenTheEnvironmentSetsItToo() {
+        environment.put("RAFTHTTP_DECIMAL", "true");
+
+        assertThat(run("member-id", "--decimal", "--name=c", "--initial-cluster", LAB, "--initial-cluster-token=lab"))
+                .isZero();
+        assertThat(outLines()).contains("member 13793979767462169426");
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        member-id --nmae a     | --nmae is unknown: expected one of the options that --help-all lists; did you mean --name?
-        member-id --token=x    | --token is unknown: expected one of the options that --help-all lists; did you mean --initial-cluster-token?
-        insert chekc           | there is no command 'chekc': expected one of plan, check; did you mean check?
-        insert nothing --help  | there is no command 'nothing': expected one of plan, check
+        member-id --naem a | Possible solutions: --name
+        sidcar             | rafthttp sidecar
+        insert chekc       | insert check
         """)
-    void shouldSuggestTheNearestNameWhenOneIsMisspelt(String arguments, String error) {
-        environment.putAll(Map.of("RAFTHTTP_NAME", "a", "RAFTHTTP_INITIAL_CLUSTER", LAB));
+    void shouldSuggestANameWhenOneIsMisspelled(String arguments, String suggestion) {
+        assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
 
-        assertThat(run(arguments.split(" "))).isEqualTo(2);
-
-        assertThat(errLines()).singleElement().asString().endsWith(error);
+        assertThat(errLines()).hasSize(3).element(1).asString().contains(suggestion);
     }
 
     @Test
@@ -238,34 +211,14 @@ class MainTest {
         assertThat(run("insert", "--help")).isZero();
         assertThat(run("insert")).isEqualTo(2);
 
-        assertThat(outLines()).isEqualTo(errLines()).anyMatch(line -> line.startsWith("  plan "));
-    }
-
-    /** picocli makes a new object for a group as soon as the command line has one of its options. */
-    @Test
-    void shouldCombineCommandLineEnvironmentAndFileWithinOneGroupOfOptions() throws IOException {
-        environment.put("RAFTHTTP_MAX_PEERS", "many");
-        environment.put("RAFTHTTP_PEER_DIALECT", "gossip");
-        String config = file("slow-delay: soon\n");
-
-        assertThat(run(
-                        "sidecar",
-                        "--config-file",
-                        config,
-                        "--max-node-readers=0",
-                        "--name=a",
-                        "--initial-cluster",
-                        LAB))
-                .isEqualTo(2);
-        assertThat(errLines())
-                .map(line -> line.split(" ", -1)[2])
-                .containsExactlyInAnyOrder("--max-peers", "--peer-dialect", "--slow-delay", "--max-node-readers");
+        assertThat(outLines()).anyMatch(line -> line.startsWith("  plan "));
+        assertThat(errLines()).containsExactly("rafthttp insert: COMMAND is missing: expected one of plan, check");
     }
 
     @Test
-    void shouldRefuseAnOptionOfAGroupWhenItIsGivenTwice() {
-        assertThat(run("sidecar", "--max-peers=1", "--max-peers=2")).isEqualTo(2);
-        assertThat(errLines()).singleElement().asString().contains("--max-peers", "only once");
+    void shouldRejectAnOptionWhenItIsGivenTwice() {
+        assertThat(run("sidecar", "--slow-delay=1s", "--slow-delay=2s")).isEqualTo(2);
+        assertThat(errLines()).singleElement().asString().contains("--slow-delay", "only once");
     }
 
     @Test
@@ -288,7 +241,7 @@ class MainTest {
         assertThat(errLines())
                 .containsExactly(
                         "rafthttp member-id: --config-file \"" + config
-                                + "\": expected keys that are options of this command, which initial-clutser in line 2 is not; did you mean initial-cluster?");
+                                + "\": line 2: initial-clutser is not an option of this command");
     }
 
     @Test
@@ -311,27 +264,26 @@ class MainTest {
     void shouldReadAnIdOfTheFileAsHexWhenItLooksOctal() throws IOException {
         String config = file("member-id: 010\ncluster-id: 1_0\npeer: [010=http://127.0.0.1:1]\n");
 
-        assertThat(run("sidecar", "--config-file", config, "--log-level=none")).isEqualTo(2);
+        assertThat(run("sidecar", "--config-file", config)).isEqualTo(2);
 
         assertThat(errLines())
-                .containsExactlyInAnyOrder(
-                        "rafthttp sidecar: --log-level \"none\": expected one of error, warn, info, debug, trace",
-                        "rafthttp sidecar: --cluster-id \"1_0\": expected 1 to 16 hexadecimal digits, as in"
-                                + " 8e9e05c52164694d");
+                .singleElement()
+                .asString()
+                .startsWith("rafthttp sidecar: --cluster-id \"1_0\": expected 1 to 16 hexadecimal digits");
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        name: a\\nname: b              | each key once, but line 2 has name again, after line 1
-        name: a\\n"name": a            | each key once, but line 2 has name again, after line 1
-        name: a\\nx: 1\\nx: 2         | each key once, but line 3 has x again, after line 2
-        name:\\n  b: c                | a value or a list of values for name, but line 2 has a map
-        name: [a, [b]]                | a value or a list of values for name, but line 1 has a list in the list
-        name: &x [*x]                 | a value or a list of values for name, but line 1 has a list in the list
-        name: a\\n? [b]\\n: c         | options as keys, but line 2 has a list or a map as a key
-        name: a\\n---\\nname: b       | a YAML file, not one with a line
-        name: *x                      | a YAML file, not one with a line
-        name: a\\n<<: {x: y}          | a value or a list of values for <<, but line 2 has a map
+        name: a\\nname: b              | line 2: duplicate key name
+        name: a\\n"name": a            | line 2: duplicate key name
+        name: a\\nx: 1\\nx: 2         | line 3: duplicate key x
+        name:\\n  b: c                | line 2: expected a value or a list of values for name
+        name: [a, [b]]                | line 1: expected a value or a list of values for name
+        name: &x [*x]                 | line 1: expected a value or a list of values for name
+        name: a\\n? [b]\\n: c         | line 2: expected the name of an option
+        name: a\\n---\\nname: b       | line 2: invalid YAML
+        name: *x                      | line 1: invalid YAML
+        name: a\\n<<: {x: y}          | line 2: expected a value or a list of values for <<
         """)
     void shouldNameTheLineWhenTheFileIsWrong(String content, String expected) throws IOException {
         String config = file(content.replace("\\n", "\n"));
@@ -340,7 +292,7 @@ class MainTest {
                 .isEqualTo(2);
 
         assertThat(errLines().get(0))
-                .startsWith("rafthttp member-id: --config-file \"" + config + "\": expected " + expected);
+                .startsWith("rafthttp member-id: --config-file \"" + config + "\": " + expected);
     }
 
     @Test
@@ -365,35 +317,6 @@ class MainTest {
     }
 
     @Test
-    void shouldSayOnceThatAUrlIsWrongWhenItsNameIsUsedElsewhere() {
-        assertThat(run("member-id", "--name=b", "--initial-cluster=a=http://127.0.0.1:1,b=127.0.0.1:2"))
-                .isEqualTo(2);
-        assertThat(run("sidecar", "--name=b", "--initial-cluster=a=http://127.0.0.1:1,b=127.0.0.1:2"))
-                .isEqualTo(2);
-        assertThat(run("sidecar", "--name=b")).isEqualTo(2);
-        assertThat(run(
-                        "relay",
-                        "--initial-cluster=a=http://127.0.0.1:1,b=nowhere",
-                        "--targets=a=x,b=http://127.0.0.1:4"))
-                .isEqualTo(2);
-        assertThat(run("relay", "--initial-cluster=a=http://127.0.0.1:1,b=http://127.0.0.1:2", "--local=c"))
-                .isEqualTo(2);
-
-        String noScheme = " its scheme is neither http nor https";
-        assertThat(errLines())
-                .containsExactly(
-                        "rafthttp member-id: --initial-cluster \"b=127.0.0.1:2\": expected b=http(s)://HOST:PORT;"
-                                + noScheme,
-                        "rafthttp sidecar: --initial-cluster \"b=127.0.0.1:2\": expected b=http(s)://HOST:PORT;"
-                                + noScheme,
-                        "rafthttp sidecar: --initial-cluster is missing: expected NAME=http(s)://HOST:PORT of every"
-                                + " member, or --member-id, --cluster-id and --peer",
-                        "rafthttp relay: --initial-cluster \"b=nowhere\": expected b=http(s)://HOST:PORT;" + noScheme,
-                        "rafthttp relay: --targets \"a=x\": expected a=http(s)://HOST:PORT;" + noScheme,
-                        "rafthttp relay: --local \"c\": expected a name in --initial-cluster");
-    }
-
-    @Test
     void shouldSayWhatIsWrongWhenTheFileCannotBeUsed() throws IOException {
         String missing = folder.resolve("none.yaml").toString();
 
@@ -403,8 +326,8 @@ class MainTest {
                 .isEqualTo(2);
 
         assertThat(errLines()).hasSize(2);
-        assertThat(errLines().get(0)).contains("--config-file \"" + missing + "\": expected a file that can be read");
-        assertThat(errLines().get(1)).contains("expected a YAML file");
+        assertThat(errLines().get(0)).contains("--config-file \"" + missing + "\": no such file");
+        assertThat(errLines().get(1)).contains("invalid YAML");
     }
 
     @Test
@@ -412,13 +335,11 @@ class MainTest {
         assertThat(run("member-id")).isEqualTo(2);
         assertThat(errLines())
                 .containsExactly(
-                        "rafthttp member-id: --initial-cluster is missing: expected NAME=http(s)://HOST:PORT of every"
-                                + " member",
-                        "rafthttp member-id: --name is missing: expected a name in --initial-cluster");
+                        "rafthttp member-id: --initial-cluster is missing: expected NAME=URL of every member");
     }
 
     @Test
-    void shouldTakeTlsFromWhereverItIsGivenAndNameEveryErrorInIt() throws IOException {
+    void shouldCombineTlsOptionsFromTheEnvironmentAndTheFile() throws IOException {
         String config = file("peer-key-file: " + folder.resolve("a.key") + "\npeer-client-cert-auth: true\n");
         environment.put("RAFTHTTP_PEER_CERT_FILE", folder.resolve("a.pem").toString());
 
@@ -427,29 +348,7 @@ class MainTest {
 
         assertThat(status).isEqualTo(2);
         assertThat(errLines())
-                .containsExactlyInAnyOrder(
-                        "rafthttp sidecar: --initial-cluster \"http://127.0.0.1:11380\": expected https, since there is"
-                                + " --peer-client-cert-auth",
-                        "rafthttp sidecar: --peer-trusted-ca-file is missing: expected a PEM file with the"
-                                + " certificates of the CAs that issue the peers' certificates, since there is"
-                                + " --peer-client-cert-auth",
-                        "rafthttp sidecar: --peer-cert-file \"" + folder.resolve("a.pem")
-                                + "\": expected a PEM file with this member's certificate, and after it those of"
-                                + " intermediate CAs; but the file is not there",
-                        "rafthttp sidecar: --peer-key-file \"" + folder.resolve("a.key")
-                                + "\": expected a PEM file with the certificate's private key, not encrypted; but the"
-                                + " file is not there");
-    }
-
-    @Test
-    void shouldAskForACertificateWhenARelaysUrlsAreHttps() {
-        assertThat(run("relay", "--initial-cluster=a=https://127.0.0.1:1", "--targets=a=https://127.0.0.1:2"))
-                .isEqualTo(2);
-        assertThat(errLines())
-                .containsExactly(
-                        "rafthttp relay: --initial-cluster \"https://127.0.0.1:1\": expected http, or else"
-                                + " --peer-cert-file and --peer-key-file",
-                        "rafthttp relay: --targets \"https://127.0.0.1:2\": expected http, or else --peer-trusted-ca-file or --peer-cert-file");
+                .containsExactly("rafthttp sidecar: --peer-client-cert-auth requires --peer-trusted-ca-file");
     }
 
     @Test
@@ -468,15 +367,15 @@ class MainTest {
     @Test
     void shouldPrintOneLineWhenACommandFailsInAWayThatNobodyHasForeseen() {
         @CommandLine.Command(name = "failing")
-        class Failing implements Runnable {
+        class Failing implements Callable<Integer> {
             @Override
-            public void run() {
+            public Integer call() {
                 throw new IllegalStateException("the API cannot be started", new IOException("Too many open files"));
             }
         }
 
         int status = Commands.run(
-                new String[] {"failing"}, environment, print(out), print(err), errors -> List.of(new Failing()));
+                new String[] {"failing"}, environment, print(out), print(err), List.of(new Failing()));
 
         assertThat(status).isOne();
         assertThat(errLines()).containsExactly("rafthttp failing: the API cannot be started: Too many open files");

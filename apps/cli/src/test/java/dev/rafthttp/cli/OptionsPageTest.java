@@ -2,14 +2,13 @@ package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Help;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +18,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -32,7 +30,7 @@ class OptionsPageTest {
 
     /** The page's introduction explains them. */
     private static final Set<String> COMMON =
-            Set.of("--help-all", "--version", "--config-file", "--log-level", "--log-format");
+            Set.of("--help", "--version", "--config-file", "--log-level", "--log-format");
 
     private final StringBuilder text = new StringBuilder();
 
@@ -41,9 +39,7 @@ class OptionsPageTest {
 
     @Test
     void shouldListEveryOptionAsItsHelpDoes() throws IOException {
-        ValidationErrors errors = new ValidationErrors();
-        List<Object> commands = Main.commands(errors, System.out, System.err, new CountDownLatch(0));
-        CommandLine root = Commands.commandLine(new String[0], Map.of(), System.out, System.err, errors, commands);
+        CommandLine root = Commands.tree(Main.commands(System.out, System.err, new CountDownLatch(0)), List.of());
         root.getSubcommands().values().forEach(command -> addCommand(command.getCommandSpec()));
         String page = Files.readString(PAGE);
         String expected = page.substring(0, page.indexOf(MARKER)) + MARKER + text;
@@ -63,17 +59,7 @@ class OptionsPageTest {
         }
         String name = command.qualifiedName().substring("rafthttp ".length());
         text.append("\n## " + name + "\n\n" + prose(command.usageMessage().description()) + "\n");
-        List<ArgSpec> ungrouped = new ArrayList<>(command.positionalParameters());
-        command.options().stream()
-                .filter(option -> option.group() == null && !COMMON.contains(option.longestName()))
-                .forEach(ungrouped::add);
-        addTable(name, ungrouped);
-        for (ArgGroupSpec group : command.argGroups().stream()
-                .sorted(Comparator.comparing(ArgGroupSpec::order))
-                .toList()) {
-            text.append("\n### " + group.heading().replace("%n", "").replace(":", "") + "\n");
-            addTable(name, group.allOptionsNested());
-        }
+        Help.sections(command).forEach((heading, arguments) -> addTable(name, heading, arguments));
         Map<String, String> statuses = command.usageMessage().exitCodeList();
         if (!statuses.isEmpty()) {
             text.append(statuses.entrySet().stream()
@@ -82,14 +68,15 @@ class OptionsPageTest {
         }
     }
 
-    private void addTable(String command, List<? extends ArgSpec> arguments) {
+    private void addTable(String command, String heading, List<? extends ArgSpec> arguments) {
         StringBuilder rows = new StringBuilder();
         Map<String, List<String>> shared = new LinkedHashMap<>();
-        for (ArgSpec argument :
-                arguments.stream().filter(each -> !each.hidden()).toList()) {
+        for (ArgSpec argument : arguments) {
             String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
-            String value = argument.isOption() && argument.arity().min() > 0 ? " " + prose(argument.paramLabel()) : "";
-            String row = "| `" + name + "`" + value + " | " + prose(argument.description()) + " |\n";
+            if (COMMON.contains(name)) {
+                continue;
+            }
+            String row = "| `" + Help.synopsis(argument) + "` | " + prose(Help.description(argument)) + " |\n";
             String first = written.putIfAbsent(row, command);
             if (first == null) {
                 rows.append(row);
@@ -98,7 +85,7 @@ class OptionsPageTest {
             }
         }
         if (!rows.isEmpty()) {
-            text.append("\n| Option | Description |\n|---|---|\n").append(rows);
+            text.append("\n| " + heading + " | Description |\n|---|---|\n").append(rows);
         }
         shared.forEach((first, names) -> text.append(
                 "\nAs for [" + first + "](#" + first.replace(' ', '-') + "): " + String.join(", ", names) + ".\n"));
@@ -107,8 +94,6 @@ class OptionsPageTest {
     /** Help text as Markdown, with options and URLs as code. */
     private static String prose(String... lines) {
         return String.join(" ", lines)
-                .replace("%n", " ")
-                .replace("%%", "%")
                 .replace("|", "\\|")
                 .replace("<", "&lt;")
                 .replaceAll("(?<![\\w-])--[a-z][a-z-]*|https?(\\(s\\))?://[\\w.:/]*\\w", "`$0`");

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code rafthttp tap} and {@code status} of a running {@code rafthttp sidecar}, which listens at a Unix socket and wants a token. */
 class TapCommandTest {
@@ -226,22 +228,12 @@ class TapCommandTest {
         assertThat(tap.errors()).contains("it responded with 401").contains("Authorization: Bearer");
     }
 
-    @Test
-    void shouldNameEveryErrorWhenOptionsAreWrong() throws Exception {
-        Running tap = run(
-                new CountDownLatch(1),
-                "tap",
-                "--node=unix:/" + "x".repeat(102),
-                "--type=MsgNone",
-                "--node-token-file=/none");
+    @ParameterizedTest
+    @CsvSource({"--node, unix:relative", "--type, MsgNone", "--group, -1", "--node-token-file, /none"})
+    void shouldNameTheOptionWhenOneIsInvalid(String option, String value) throws Exception {
+        Running tap = run(new CountDownLatch(1), "tap", option + "=" + value);
 
         assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(2);
-        assertThat(tap.errors().lines().toList())
-                .hasSize(3)
-                .anySatisfy(line -> assertThat(line)
-                        .contains("--node \"unix:/" + "x".repeat(102)
-                                + "\": expected http(s)://HOST:PORT or unix:/PATH of at most 102 bytes"))
-                .anySatisfy(line -> assertThat(line).contains("--type \"MsgNone\""))
-                .anySatisfy(line -> assertThat(line).contains("--node-token-file \"/none\""));
+        assertThat(tap.errors()).startsWith("rafthttp tap: " + option + " \"" + value + "\": ");
     }
 }

@@ -2,9 +2,9 @@ package dev.rafthttp.junit;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.Relay;
 import dev.rafthttp.relay.RelayOptions;
@@ -42,14 +42,12 @@ final class EmbeddedRelay implements AutoCloseable {
         RelayOptions options = new RelayOptions(
                 new Topology(cluster, Optional.empty(), Optional.empty(), Optional.empty()),
                 members,
-                api,
-                Optional.empty(),
-                Optional.empty(),
+                ApiSettings.plain(api),
                 Duration.ofSeconds(1),
                 folder,
-                Limits.OF_JVM,
+                TransportSettings.DEFAULT,
                 new Experiment(true, true));
-        relay = new Relay(new LogNames(), options, watch);
+        relay = new Relay(options, watch);
     }
 
     /** Begins to listen. */

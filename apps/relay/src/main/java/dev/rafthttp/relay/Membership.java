@@ -1,8 +1,8 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Places;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.RefusedRequestException;
@@ -34,7 +34,7 @@ final class Membership {
     /** Each is asked about once after a start. Older ones get a 404, and not the 410 that stops them. */
     private static final int MAX_FORMER = 32;
 
-    private final LogNames names;
+    private final Map<MemberId, String> names;
     private final Topology topology;
     private final URI api;
     private final int max;
@@ -80,15 +80,15 @@ final class Membership {
     }
 
     /**
-     * @param names gets the names of the members
+     * @param names kept up to date with the names of the members, against which certificates are checked
      * @param folder the state folder
      * @throws StateFileException if a file in it cannot be read
      */
-    Membership(LogNames names, RelayOptions options, Path folder, MemberProxies proxies) {
+    Membership(Map<MemberId, String> names, RelayOptions options, Path folder, MemberProxies proxies) {
         this.names = names;
         this.topology = options.topology();
-        this.api = options.listenNode();
-        this.max = options.limits().peers();
+        this.api = options.api().listen();
+        this.max = ApiSettings.MAX_PEERS;
         this.file = MemberDocument.file(folder, topology);
         this.learned = options.discovery().map(any -> new ClusterFile(folder));
         this.isNewlyLearned = options.firstList().isPresent();
@@ -243,7 +243,7 @@ final class Membership {
         int count = state.members.size();
         if (find(member.id()).isEmpty() && count >= max) {
             throw RefusedRequestException.conflict(
-                    count + 1 + " members: expected at most " + max + ", the limit of --max-peers");
+                    count + 1 + " members: expected at most " + max + "");
         }
         named(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
             throw new IllegalArgumentException(

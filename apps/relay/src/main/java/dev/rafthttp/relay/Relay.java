@@ -1,9 +1,10 @@
 package dev.rafthttp.relay;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.events.EventsApi;
@@ -26,10 +27,11 @@ import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.spi.FileSnapshotStore;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,18 +56,18 @@ public final class Relay implements Service {
     private final ApiServer api;
 
     /**
-     * @param names gets the names of the members
      * @throws StateFileException if there is a file of members that cannot be read
      * @throws dev.rafthttp.admin.config.CannotRunException if another process uses its directory, or it cannot be created or
      *     written
      */
-    public Relay(LogNames names, RelayOptions options) {
-        this(names, options, any -> {});
+    public Relay(RelayOptions options) {
+        this(options, any -> {});
     }
 
     /** @param watch sees every message, in the way of the others: it must not block */
-    public Relay(LogNames names, RelayOptions options, Consumer<Message> watch) {
-        this.options = options;
+    public Relay(RelayOptions given, Consumer<Message> watch) {
+        Map<MemberId, String> names = new ConcurrentHashMap<>();
+        options = given.withTopology(given.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
         folders = new Folders("the relay of cluster " + options.topology().cluster());
         safety = new SafetyWatch(options.experiment(), log);
         traffic = new Traffic(
@@ -82,7 +84,7 @@ public final class Relay implements Service {
                 log,
                 threads,
                 options.shutdownGrace(),
-                options.limits(),
+                options.transport(),
                 faults,
                 uploads());
         membership = read(names);
@@ -108,34 +110,33 @@ public final class Relay implements Service {
                 health,
                 Json.version(ServerVersion.DEFAULT));
         api = new ApiServer(
-                options.listenNode(),
-                options.token(),
-                options.nodeTls(),
+                options.api().listen(),
+                options.api().token(),
+                options.api().tls(),
                 new ReaderLimit(
-                        options.limits().apiReaders(), handler, Tap.PATH, EventsApi.PATH),
-                options.limits().apiConnections());
+                        ApiSettings.MAX_READERS, handler, Tap.PATH, EventsApi.PATH),
+                ApiSettings.MAX_CONNECTIONS);
     }
 
     /** The directory for the uploads of other relays, if there are any and the quota is not 0. */
     private Optional<FileSnapshotStore> uploads() {
-        long quota = options.limits().snapshotBytes();
+        long quota = options.storage().snapshotQuota();
         if (options.topology().local().isEmpty() || quota == 0) {
             return Optional.empty();
         }
         try {
-            // The state directory is writable in every deployment, also where the rest of the file system is not.
-            Path usual = folders.take(Folders.STATE_DIR, options.stateDir()).resolve("snapshots");
+            folders.take(Folders.STATE_DIR, options.storage().stateDir());
             return Optional.of(new FileSnapshotStore(
-                    folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir().orElse(usual)), quota));
+                    folders.take(Folders.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
         } catch (RuntimeException e) {
             folders.close();
             throw e;
         }
     }
 
-    private Membership read(LogNames names) {
+    private Membership read(Map<MemberId, String> names) {
         try {
-            return new Membership(names, options, folders.take(Folders.STATE_DIR, options.stateDir()), proxies);
+            return new Membership(names, options, folders.take(Folders.STATE_DIR, options.storage().stateDir()), proxies);
         } catch (CannotRunException e) {
             folders.close();
             proxies.close();
@@ -164,7 +165,7 @@ public final class Relay implements Service {
                         .map(local -> "beside member " + local)
                         .orElse("in front of all members"),
                 membership.all(),
-                options.listenNode());
+                options.api().listen());
     }
 
     @Override

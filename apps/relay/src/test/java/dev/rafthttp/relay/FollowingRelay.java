@@ -6,9 +6,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
@@ -25,26 +26,21 @@ import java.util.stream.Collectors;
 
 /** A relay that follows its cluster in quick rounds, and that a test can restart on the same state. */
 final class FollowingRelay implements AutoCloseable {
-    private final LogNames names;
     private final RelayOptions options;
     private Relay relay;
 
-    FollowingRelay(LogNames names, Topology topology, DiscoveryOptions discovery, Identity identity, Path state) {
-        this.names = names;
+    FollowingRelay(Topology topology, DiscoveryOptions discovery, Identity identity, Path state) {
         options = new RelayOptions(
                 topology,
                 identity.members(),
                 Optional.of(discovery),
                 identity.list(),
-                Relays.freeUrl(),
-                Optional.empty(),
-                Optional.empty(),
+                ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
-                state,
-                Optional.empty(),
-                Limits.OF_JVM,
+                Storage.in(state),
+                TransportSettings.DEFAULT,
                 Experiment.NONE);
-        relay = new Relay(names, options);
+        relay = new Relay(options);
         relay.start();
     }
 
@@ -59,7 +55,7 @@ final class FollowingRelay implements AutoCloseable {
 
     void restart() {
         relay.close();
-        relay = new Relay(names, options);
+        relay = new Relay(options);
         relay.start();
     }
 
@@ -90,7 +86,7 @@ final class FollowingRelay implements AutoCloseable {
     }
 
     URI api() {
-        return options.listenNode();
+        return options.api().listen();
     }
 
     /** The whole response of its API. */

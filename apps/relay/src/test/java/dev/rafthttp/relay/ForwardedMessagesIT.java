@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -76,17 +76,13 @@ class ForwardedMessagesIT {
     @Test
     void shouldLeaveByTheSendersProxyWhenTheRelayIsAlone() {
         Map<MemberId, URI> frontends = frontends();
-        Relay alone = start(new Relay(
-                new LogNames(),
-                new RelayOptions(
+        Relay alone = start(new Relay(new RelayOptions(
                         Relays.alone(),
                         members(frontends, targets),
-                        Relays.freeUrl(),
-                        Optional.empty(),
-                        Optional.empty(),
+                        ApiSettings.plain(Relays.freeUrl()),
                         Duration.ofSeconds(2),
                         folder,
-                        Limits.OF_JVM,
+                        TransportSettings.DEFAULT,
                         Experiment.NONE)));
         frontendsOfA = frontends;
         frontendsOfC = frontends;
@@ -110,18 +106,14 @@ class ForwardedMessagesIT {
         List<RelayMember> members = new ArrayList<>();
         frontends.forEach((id, frontend) ->
                 members.add(Relays.member(id, frontend, id.equals(local) ? targets.get(id) : uplinks.get(id))));
-        return start(new Relay(
-                new LogNames(),
-                new RelayOptions(
+        return start(new Relay(new RelayOptions(
                         new Topology(
                                 Relays.CLUSTER, Optional.of(local), Optional.of(uplinks.get(local)), Optional.empty()),
                         members,
-                        Relays.freeUrl(),
-                        Optional.empty(),
-                        Optional.empty(),
+                        ApiSettings.plain(Relays.freeUrl()),
                         Duration.ofSeconds(2),
                         folder.resolve(local.toString()),
-                        Limits.OF_JVM,
+                        TransportSettings.DEFAULT,
                         Experiment.NONE)));
     }
 

@@ -3,8 +3,7 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
@@ -25,12 +24,10 @@ import org.junit.jupiter.api.Test;
 class ForwarderIT {
     private final ScriptedOrigin origin = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
-    private final Relay relay = new Relay(
-            new LogNames(),
-            Relays.options(
+    private final Relay relay = new Relay(Relays.options(
                     Relays.forwarding(
                             "GET:/one", "GET:/two", "GET:/slow", "GET:/again", "HEAD:/version", "POST:/other"),
-                    Limits.OF_JVM,
+                    TransportSettings.DEFAULT,
                     Experiment.NONE,
                     Relays.member(Relays.A, frontend, origin.url())));
 

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.protocol.MessageRules;
@@ -40,9 +39,7 @@ class GoldenRelayIT {
     private final URI frontendOfWriter = Relays.freeUrl();
     private final URI frontendOfReader = Relays.freeUrl();
     private final URI reader = Relays.freeUrl();
-    private final Relay relay = new Relay(
-            new LogNames(),
-            Relays.options(
+    private final Relay relay = new Relay(Relays.options(
                     Relays.member(WRITER, frontendOfWriter, writer.url()),
                     Relays.member(READER, frontendOfReader, reader)));
 

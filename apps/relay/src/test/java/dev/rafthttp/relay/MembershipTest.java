@@ -3,8 +3,8 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.state.ChangesFile;
@@ -22,7 +22,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -41,12 +43,12 @@ class MembershipTest {
             new EventLog(),
             new RelayThreads(),
             Duration.ofSeconds(2),
-            Limits.OF_JVM,
+            TransportSettings.DEFAULT,
             Optional.empty(),
             Optional.empty());
 
-    private final LogNames names = new LogNames();
-    private final Membership membership = new Membership(names, options, options.stateDir(), proxies);
+    private final Map<MemberId, String> names = new HashMap<>();
+    private final Membership membership = new Membership(names, options, options.storage().stateDir(), proxies);
 
     @AfterEach
     void close() {
@@ -88,11 +90,11 @@ class MembershipTest {
         }
 
         assertThat(membership.find(Relays.A)).contains(MEMBER);
-        assertThat(names.of(Relays.A)).isEqualTo(MEMBER.name());
+        assertThat(names.get(Relays.A)).isEqualTo(MEMBER.name());
     }
 
     private ChangesFile<RelayMember> file() {
-        return MemberDocument.file(options.stateDir(), options.topology());
+        return MemberDocument.file(options.storage().stateDir(), options.topology());
     }
 
     @Test
@@ -100,7 +102,7 @@ class MembershipTest {
         file().write(ChangesFile.Changes.<RelayMember>none().without(Relays.A).without(Relays.B));
 
         try (LogLines log = LogLines.of(ChangesFile.class)) {
-            assertThat(new Membership(names, options, options.stateDir(), proxies).all())
+            assertThat(new Membership(names, options, options.storage().stateDir(), proxies).all())
                     .isEmpty();
 
             assertThat(log.warnings())
@@ -113,7 +115,7 @@ class MembershipTest {
 
     @Test
     void shouldChangeNothingWhenTheFileCannotBeWritten() throws IOException {
-        Path obstacle = Files.createDirectory(options.stateDir().resolve("members.json.new"));
+        Path obstacle = Files.createDirectory(options.storage().stateDir().resolve("members.json.new"));
         RelayMember added = Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl());
 
         assertThatThrownBy(() -> membership.remove(Relays.A)).isInstanceOf(StateFileException.class);

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
@@ -62,7 +61,7 @@ class MembershipWatcherIT {
                 Relays.alone(),
                 Relays.member(A, listedA.peerUrls().get(0), a.url()),
                 Relays.member(B, listedB.peerUrls().get(0), b.url()));
-        relay = new FollowingRelay(new LogNames(), Relays.alone(), discovery(offset), identity, state);
+        relay = new FollowingRelay(Relays.alone(), discovery(offset), identity, state);
     }
 
     private void bothList(ListedMember... members) {
@@ -209,7 +208,7 @@ class MembershipWatcherIT {
                 discovery, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), state);
         Identity identity = lookup.await(new CountDownLatch(1)).orElseThrow();
         assertThat(identity.cluster()).isEqualTo(Relays.CLUSTER);
-        relay = new FollowingRelay(new LogNames(), Relays.alone(), discovery, identity, state);
+        relay = new FollowingRelay(Relays.alone(), discovery, identity, state);
         assertThat(relay.member(A)).contains(Relays.member(A, listedA.peerUrls().get(0), a.url()));
         relay.awaitUnrouted(B, "bypass the relay");
 

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
@@ -38,10 +37,8 @@ class MessageChecksIT {
     private final URI frontendOfA = Relays.freeUrl();
     private final URI frontendOfB = Relays.freeUrl();
     private final List<String> tapped = new CopyOnWriteArrayList<>();
-    private final Relay relay = new Relay(
-            new LogNames(),
-            Relays.options(
-                    Limits.OF_JVM.withPeerTimeout(Duration.ofSeconds(30)),
+    private final Relay relay = new Relay(Relays.options(
+                    TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofSeconds(30))),
                     Experiment.NONE.withFaults(),
                     Relays.member(Relays.A, frontendOfA, a.url()),
                     Relays.member(Relays.B, frontendOfB, b.url())),

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -97,7 +96,7 @@ class PostIT extends RelayFixture {
 
     @Test
     void shouldShowTheMessageToWhoTaps() {
-        try (RawConnection tap = RawConnection.to(options.listenNode());
+        try (RawConnection tap = RawConnection.to(options.api().listen());
                 RawConnection client = RawConnection.to(frontend)) {
             // HTTP/1.0, so that the response is the lines alone.
             tap.send("GET /v1/tap?type=MsgApp HTTP/1.0\n\n");
@@ -283,9 +282,9 @@ class PostIT extends RelayFixture {
     @Test
     void shouldTakeTheLimitOfItsOptions() {
         URI other = Relays.freeUrl();
-        Limits limits = Limits.OF_JVM.withHeap(new HeapLimits(1 << 20, 1 << 10, 1 << 20, 1 << 20));
+        TransportSettings limits = TransportSettings.DEFAULT.with(builder -> builder.maxPostBytes(1 << 10));
         try (Relay limited =
-                new Relay(new LogNames(), Relays.options(limits, Relays.member(Relays.A, other, origin.url())))) {
+                new Relay(Relays.options(limits, Relays.member(Relays.A, other, origin.url())))) {
             limited.start();
             limited.traffic().know(Relays.B);
             try (RawConnection above = RawConnection.to(other)) {

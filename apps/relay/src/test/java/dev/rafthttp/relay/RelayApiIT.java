@@ -7,9 +7,9 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
@@ -58,14 +58,12 @@ class RelayApiIT {
         options = new RelayOptions(
                 Relays.alone(),
                 List.of(a),
-                Relays.freeUrl(),
-                Optional.empty(),
-                Optional.empty(),
+                ApiSettings.plain(Relays.freeUrl()),
                 Duration.ofSeconds(2),
                 state,
-                Limits.OF_JVM,
+                TransportSettings.DEFAULT,
                 Experiment.NONE);
-        relay = new Relay(new LogNames(), options);
+        relay = new Relay(options);
         relay.start();
     }
 
@@ -77,7 +75,7 @@ class RelayApiIT {
 
     private HttpResponse<String> ask(String method, String path, String body) throws IOException, InterruptedException {
         return http.send(
-                HttpRequest.newBuilder(options.listenNode().resolve(path))
+                HttpRequest.newBuilder(options.api().listen().resolve(path))
                         .method(method, BodyPublishers.ofString(body))
                         .build(),
                 BodyHandlers.ofString());
@@ -139,17 +137,13 @@ class RelayApiIT {
         Path file = Files.writeString(state.resolve("token"), "s3cret");
         URI socket = URI.create("unix:" + state.toAbsolutePath().resolve("api.sock"));
         RelayMember other = Relays.member(Relays.B, Relays.freeUrl(), target.url());
-        try (Relay guarded = new Relay(
-                new LogNames(),
-                new RelayOptions(
+        try (Relay guarded = new Relay(new RelayOptions(
                         Relays.alone(),
                         List.of(other),
-                        socket,
-                        Optional.of(TokenFile.read(file)),
-                        Optional.empty(),
+                        new ApiSettings(socket, Optional.of(TokenFile.read(file)), Optional.empty()),
                         Duration.ofSeconds(2),
                         state.resolve("guarded"),
-                        Limits.OF_JVM,
+                        TransportSettings.DEFAULT,
                         Experiment.NONE))) {
             guarded.start();
 
@@ -360,7 +354,7 @@ class RelayApiIT {
         ask("DELETE", "/v1/members/c", "");
         relay.close();
 
-        relay = new Relay(new LogNames(), options);
+        relay = new Relay(options);
         relay.start();
 
         assertThat(isBound(frontendOfB)).isTrue();

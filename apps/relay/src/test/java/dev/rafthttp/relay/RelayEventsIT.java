@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonParser;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.relay.fixture.Relays;
@@ -57,16 +57,13 @@ class RelayEventsIT {
 
     private void startRelay(Topology topology, RelayMember... members) {
         relay = new Relay(
-                new LogNames(),
                 new RelayOptions(
                         topology,
                         List.of(members),
-                        api,
-                        Optional.empty(),
-                        Optional.empty(),
+                        ApiSettings.plain(api),
                         Duration.ofSeconds(2),
                         folder,
-                        Limits.OF_JVM,
+                        TransportSettings.DEFAULT,
                         Experiment.NONE));
         running.add(relay);
         relay.start();

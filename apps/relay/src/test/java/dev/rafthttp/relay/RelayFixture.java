@@ -1,8 +1,7 @@
 package dev.rafthttp.relay;
 
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.traffic.DirectionCounts;
@@ -16,10 +15,10 @@ class RelayFixture {
     final URI frontend = Relays.freeUrl();
     final RelayOptions options = Relays.options(
             Relays.forwarding("POST:/other"),
-            Limits.OF_JVM,
+            TransportSettings.DEFAULT,
             Experiment.NONE,
             Relays.member(Relays.A, frontend, origin.url()));
-    final Relay relay = new Relay(new LogNames(), options);
+    final Relay relay = new Relay(options);
 
     @BeforeEach
     void start() {

@@ -2,9 +2,9 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
@@ -14,7 +14,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,19 +32,15 @@ class RelayLoopTest {
     @BeforeEach
     void start() {
         URI itself = URI.create("http://localhost:" + frontend.getPort());
-        relay = new Relay(
-                new LogNames(),
-                new RelayOptions(
+        relay = new Relay(new RelayOptions(
                         Relays.alone(),
                         List.of(
                                 Relays.member(Relays.A, frontend, itself),
                                 Relays.member(Relays.B, frontendOfB, memberB.url())),
-                        Relays.freeUrl(),
-                        Optional.empty(),
-                        Optional.empty(),
+                        ApiSettings.plain(Relays.freeUrl()),
                         Duration.ofSeconds(2),
                         folder,
-                        Limits.OF_JVM,
+                        TransportSettings.DEFAULT,
                         Experiment.NONE));
         relay.start();
     }

@@ -15,7 +15,7 @@ class RelayMetricsIT extends RelayFixture {
     private String metrics() throws IOException, InterruptedException {
         return HttpClient.newHttpClient()
                 .send(
-                        HttpRequest.newBuilder(options.listenNode().resolve("/metrics"))
+                        HttpRequest.newBuilder(options.api().listen().resolve("/metrics"))
                                 .build(),
                         BodyHandlers.ofString())
                 .body();

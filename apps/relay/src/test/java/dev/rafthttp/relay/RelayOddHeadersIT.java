@@ -3,7 +3,6 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.fixture.OddHeaders;
 import dev.rafthttp.relay.fixture.Relays;
 import java.io.IOException;
@@ -38,8 +37,8 @@ class RelayOddHeadersIT {
                 Relays.A,
                 frontend,
                 URI.create("http://127.0.0.1:" + member.getAddress().getPort())));
-        node = options.listenNode();
-        relay = new Relay(new LogNames(), options);
+        node = options.api().listen();
+        relay = new Relay(options);
         relay.start();
     }
 

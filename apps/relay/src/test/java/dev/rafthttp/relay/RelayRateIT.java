@@ -5,8 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
@@ -29,10 +28,10 @@ class RelayRateIT {
     private final RespondingOrigin origin = new RespondingOrigin();
     private final URI frontend = Relays.freeUrl();
     private final RelayOptions options = Relays.options(
-            Limits.OF_JVM.withAccess(FEW),
+            TransportSettings.DEFAULT.withAccess(FEW),
             Relays.member(Relays.A, frontend, origin.url()),
             Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl()));
-    private final Relay relay = new Relay(new LogNames(), options);
+    private final Relay relay = new Relay(options);
 
     @BeforeEach
     void start() {

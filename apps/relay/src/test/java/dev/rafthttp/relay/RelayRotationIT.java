@@ -8,8 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.RotatingFiles;
 import dev.rafthttp.fixture.TestCa;
@@ -201,12 +200,10 @@ class RelayRotationIT {
 
     private void relay(Optional<MemberId> local, Optional<URI> uplink, URI toA, URI toB) throws IOException {
         PeerTls tls = tls("relay-" + relays.size(), Duration.ofSeconds(1));
-        Relay relay = new Relay(
-                new LogNames(),
-                Relays.options(
+        Relay relay = new Relay(Relays.options(
                         new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
                         // No stream may end because the machine is busy.
-                        Limits.OF_JVM.withPeerTimeout(LIMIT),
+                        TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
                         Experiment.NONE,
                         Relays.member(Relays.A, frontendOfA, toA),
                         Relays.member(Relays.B, frontendOfB, toB)));

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -27,13 +26,13 @@ class RelaySafetyIT {
 
     private static RelayOptions options(Experiment experiment) {
         return Relays.options(
-                Limits.OF_JVM, experiment, Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
+                TransportSettings.DEFAULT, experiment, Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
     }
 
     private HttpResponse<String> ask(String method, RelayOptions options, String path)
             throws IOException, InterruptedException {
         return http.send(
-                HttpRequest.newBuilder(options.listenNode().resolve(path))
+                HttpRequest.newBuilder(options.api().listen().resolve(path))
                         .header("Last-Event-ID", "0000000000000000-0-0")
                         .method(method, BodyPublishers.noBody())
                         .build(),
@@ -56,7 +55,7 @@ class RelaySafetyIT {
     @Test
     void shouldTellOfAViolationEverywhereWhenATermHasTwoLeaders() throws Exception {
         RelayOptions options = options(new Experiment(true, true));
-        try (Relay relay = new Relay(new LogNames(), options);
+        try (Relay relay = new Relay(options);
                 LogLines log = LogLines.of(SafetyWatch.class)) {
             relay.start();
             relay.traffic().tap().saw(heartbeat(0xa, 0xc));
@@ -88,7 +87,7 @@ class RelaySafetyIT {
     @Test
     void shouldNameTheOptionWhenNothingIsChecked() throws Exception {
         RelayOptions options = options(Experiment.NONE);
-        try (Relay relay = new Relay(new LogNames(), options)) {
+        try (Relay relay = new Relay(options)) {
             relay.start();
 
             for (String method : new String[] {"GET", "DELETE"}) {

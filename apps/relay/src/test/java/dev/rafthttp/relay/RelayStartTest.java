@@ -3,10 +3,10 @@ package dev.rafthttp.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.testkit.DialWatch;
 import java.io.IOException;
@@ -14,7 +14,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,17 +30,15 @@ class RelayStartTest {
                 List.of(
                         Relays.member(Relays.A, Relays.freeUrl(), target),
                         Relays.member(Relays.B, frontendOfB, Relays.freeUrl())),
-                node,
-                Optional.empty(),
-                Optional.empty(),
+                ApiSettings.plain(node),
                 Duration.ofSeconds(2),
                 folder.resolve(state),
-                Limits.OF_JVM,
+                TransportSettings.DEFAULT,
                 Experiment.NONE);
     }
 
     private static void fail(RelayOptions options) {
-        try (Relay relay = new Relay(new LogNames(), options)) {
+        try (Relay relay = new Relay(options)) {
             relay.start();
         }
     }
@@ -51,7 +48,7 @@ class RelayStartTest {
         URI frontend = Relays.freeUrl();
         URI node = Relays.freeUrl();
         try (DialWatch target = new DialWatch();
-                Relay first = new Relay(new LogNames(), options(frontend, Relays.freeUrl(), node, "first"))) {
+                Relay first = new Relay(options(frontend, Relays.freeUrl(), node, "first"))) {
             first.start();
             URI real = target.url();
 
@@ -69,7 +66,7 @@ class RelayStartTest {
     @Test
     void shouldNameTheFolderAndItsHolderWhenTwoRelaysShareIt() throws IOException {
         try (Relay first =
-                new Relay(new LogNames(), options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state"))) {
+                new Relay(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state"))) {
             first.start();
             Path state = folder.resolve("state");
 

@@ -10,9 +10,9 @@ import com.google.gson.JsonParser;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -71,13 +71,11 @@ class RelayTlsIT {
     void start() {
         a = member(Relays.A, frontendOfA, Relays.B, frontendOfB, new RecordingCallback());
         b = member(Relays.B, frontendOfB, Relays.A, frontendOfA, inboxOfB);
-        startRelay(new LogNames(), MemberBinding.BY_HOST);
+        startRelay(MemberBinding.BY_HOST);
     }
 
-    private void startRelay(LogNames names, MemberBinding binding) {
-        relay = new Relay(
-                names,
-                new RelayOptions(
+    private void startRelay(MemberBinding binding) {
+        relay = new Relay(new RelayOptions(
                         new Topology(
                                 Relays.CLUSTER,
                                 Optional.empty(),
@@ -87,12 +85,10 @@ class RelayTlsIT {
                         List.of(
                                 Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
                                 Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
-                        node,
-                        Optional.empty(),
-                        Optional.empty(),
+                        ApiSettings.plain(node),
                         Duration.ofSeconds(2),
                         folder.resolve("state"),
-                        Limits.OF_JVM,
+                        TransportSettings.DEFAULT,
                         Experiment.NONE));
         relay.start();
     }
@@ -198,7 +194,7 @@ class RelayTlsIT {
         PeerTls tls = ca.mutual(folder, "beside", "127.0.0.1").boundBy(MemberBinding.BY_HOST);
         RelayOptions besideB = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(Relays.B), Optional.of(uplink), Optional.of(tls)),
-                Limits.OF_JVM,
+                TransportSettings.DEFAULT,
                 Experiment.NONE,
                 Relays.member(Relays.A, secureUrl(), secureUrl()),
                 Relays.member(Relays.B, frontendOfB, secureUrl()));
@@ -214,7 +210,7 @@ class RelayTlsIT {
                         "3.6.0")
                 .POST(BodyPublishers.noBody())
                 .build();
-        try (Relay beside = new Relay(new LogNames(), besideB)) {
+        try (Relay beside = new Relay(besideB)) {
             beside.start();
 
             HttpResponse<String> response = HttpClient.newBuilder()
@@ -303,9 +299,8 @@ class RelayTlsIT {
         URI target = b.urls().get(0);
         RelayMember changed = Relays.member(Relays.B, frontendOfB, URI.create("https://127.0.0.2:" + target.getPort()));
         if (byName) {
-            LogNames names = new LogNames();
             relay.close();
-            startRelay(names, MemberBinding.byName(List.of("CN={name}"), names::of));
+            startRelay(MemberBinding.byName("CN={name}"));
             changed = new RelayMember(Relays.B, "renamed", List.of(frontendOfB), target);
         }
         b.close();

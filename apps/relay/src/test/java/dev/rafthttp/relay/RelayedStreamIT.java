@@ -2,7 +2,6 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
@@ -19,9 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RelayedStreamIT {
     private final ScriptedOrigin a = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
-    private final Relay relay = new Relay(
-            new LogNames(),
-            Relays.options(
+    private final Relay relay = new Relay(Relays.options(
                     Relays.member(Relays.A, frontend, a.url()),
                     Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
 

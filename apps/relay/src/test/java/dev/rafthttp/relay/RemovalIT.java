@@ -6,8 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
@@ -42,11 +41,11 @@ class RemovalIT {
     private void start(Topology topology, URI frontend, URI nextHopOfA, URI nextHopOfB) {
         RelayOptions options = Relays.options(
                 topology,
-                Limits.OF_JVM.withPeerTimeout(LIMIT),
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
                 Experiment.NONE,
                 Relays.member(Relays.A, frontend, nextHopOfA),
                 Relays.member(Relays.B, Relays.freeUrl(), nextHopOfB));
-        Relay relay = new Relay(new LogNames(), options);
+        Relay relay = new Relay(options);
         relays.put(options, relay);
         relay.start();
     }

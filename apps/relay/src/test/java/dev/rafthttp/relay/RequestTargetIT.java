@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.RespondingOrigin;
@@ -21,11 +20,9 @@ class RequestTargetIT {
 
     private final RespondingOrigin origin = new RespondingOrigin();
     private final URI frontend = Relays.freeUrl();
-    private final Relay relay = new Relay(
-            new LogNames(),
-            Relays.options(
+    private final Relay relay = new Relay(Relays.options(
                     Relays.forwarding("GET:/debug/*"),
-                    Limits.OF_JVM,
+                    TransportSettings.DEFAULT,
                     Experiment.NONE,
                     Relays.member(Relays.A, frontend, origin.url()),
                     Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));

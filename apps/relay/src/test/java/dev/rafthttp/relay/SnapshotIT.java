@@ -43,7 +43,7 @@ class SnapshotIT extends RelayFixture {
     void shouldShowASnapshotInTheTap() throws Exception {
         HttpResponse<Stream<String>> tap = HttpClient.newHttpClient()
                 .send(
-                        HttpRequest.newBuilder(options.listenNode().resolve("/v1/tap?type=MsgSnap"))
+                        HttpRequest.newBuilder(options.api().listen().resolve("/v1/tap?type=MsgSnap"))
                                 .build(),
                         BodyHandlers.ofLines());
         try (RawConnection client = RawConnection.to(frontend)) {

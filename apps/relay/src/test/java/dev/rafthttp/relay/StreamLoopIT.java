@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import java.lang.management.ManagementFactory;
@@ -14,7 +14,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,19 +45,15 @@ class StreamLoopIT {
     }
 
     private Relay relay(String name, URI frontend, URI target) {
-        Relay relay = new Relay(
-                new LogNames(),
-                new RelayOptions(
+        Relay relay = new Relay(new RelayOptions(
                         Relays.alone(),
                         List.of(
                                 Relays.member(Relays.A, frontend, target),
                                 Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())),
-                        Relays.freeUrl(),
-                        Optional.empty(),
-                        Optional.empty(),
+                        ApiSettings.plain(Relays.freeUrl()),
                         Duration.ofSeconds(2),
                         folder.resolve(name),
-                        Limits.OF_JVM,
+                        TransportSettings.DEFAULT,
                         Experiment.NONE));
         relay.start();
         return relay;

@@ -12,9 +12,8 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.PeerEncoding;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Entry;
@@ -158,11 +157,11 @@ class UplinkEncodingIT {
     private RelayOptions relay(MemberId local, URI uplink, URI toA, URI toB, PeerEncoding encoding) {
         RelayOptions options = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
-                Limits.OF_JVM.withPeerTimeout(LIMIT).withEncoding(encoding),
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)).withEncoding(encoding),
                 Experiment.NONE,
                 Relays.member(A, frontendOfA, toA),
                 Relays.member(B, frontendOfB, toB));
-        keep(new Relay(new LogNames(), options, tapped::add)).start();
+        keep(new Relay(options, tapped::add)).start();
         return options;
     }
 }

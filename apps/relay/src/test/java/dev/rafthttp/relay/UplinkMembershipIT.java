@@ -8,7 +8,6 @@ import static dev.rafthttp.relay.fixture.Relays.C;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.fixture.ListingMember;
@@ -57,7 +56,7 @@ class UplinkMembershipIT {
                 .await(new CountDownLatch(1))
                 .orElseThrow();
         Topology topology = new Topology(identity.cluster(), identity.local(), Optional.of(uplink), Optional.empty());
-        FollowingRelay relay = new FollowingRelay(new LogNames(), topology, discovery, identity, state);
+        FollowingRelay relay = new FollowingRelay(topology, discovery, identity, state);
         running.add(relay);
         return relay;
     }

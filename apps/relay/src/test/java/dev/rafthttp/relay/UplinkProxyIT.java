@@ -7,8 +7,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -105,11 +104,11 @@ class UplinkProxyIT {
                         PeerPaths.ETCD,
                         true,
                         Optional.of(proxy.url())),
-                Limits.OF_JVM.withPeerTimeout(LIMIT),
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
                 Experiment.NONE,
                 Relays.member(Relays.A, frontendOfA, toA),
                 Relays.member(Relays.B, frontendOfB, toB));
-        Relay relay = new Relay(new LogNames(), options);
+        Relay relay = new Relay(options);
         running.add(0, relay);
         relay.start();
         return options;

@@ -17,9 +17,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.PeerEncoding;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -57,7 +56,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Member b posts a snapshot to member a as etcd does, and it crosses the uplink between their relays as a resumable upload. */
 class UploadIT {
-    private static final Limits LIMITS = Limits.OF_JVM.withPeerTimeout(Duration.ofMinutes(1));
+    private static final TransportSettings LIMITS = TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
             .setFrom(B.value())
@@ -120,7 +119,7 @@ class UploadIT {
         }
     }
 
-    private RelayOptions beside(MemberId local, URI uplink, Limits limits, URI toA) {
+    private RelayOptions beside(MemberId local, URI uplink, TransportSettings limits, URI toA) {
         return Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
                 limits,
@@ -130,7 +129,7 @@ class UploadIT {
     }
 
     private Relay start(RelayOptions options) {
-        Relay relay = new Relay(new LogNames(), options, options.topology().isLocal(A) ? tappedAtA::add : any -> {});
+        Relay relay = new Relay(options, options.topology().isLocal(A) ? tappedAtA::add : any -> {});
         running.add(0, relay);
         relay.start();
         return relay;
@@ -147,7 +146,7 @@ class UploadIT {
     }
 
     private static String get(RelayOptions relay, String path) {
-        try (RawConnection api = RawConnection.to(relay.listenNode())) {
+        try (RawConnection api = RawConnection.to(relay.api().listen())) {
             return api.send("GET " + path + " HTTP/1.0\n\n").rest();
         }
     }
@@ -175,7 +174,7 @@ class UploadIT {
     }
 
     private static String awaitEvent(RelayOptions relay, String kind) {
-        try (RawConnection api = RawConnection.to(relay.listenNode())) {
+        try (RawConnection api = RawConnection.to(relay.api().listen())) {
             api.send("GET /v1/events HTTP/1.0\nLast-Event-ID: 0000000000000000-0-0\n\n");
             StringBuilder events = new StringBuilder();
             while (events.indexOf("event: " + kind) < 0 || !events.toString().endsWith("}\n")) {
@@ -206,14 +205,14 @@ class UploadIT {
         assertThat(awaitEvent(besideB, "snapshot-ended")).contains("\"succeeded\":true");
         awaitCounts(sender, 1, Map.of());
         awaitCounts(second, 1, Map.of());
-        try (Stream<Path> files = Files.list(besideA.stateDir().resolve("snapshots"))) {
+        try (Stream<Path> files = Files.list(besideA.storage().snapshotDir())) {
             assertThat(files).noneMatch(file -> file.getFileName().toString().startsWith("upload-"));
         }
     }
 
     @Test
     void shouldCompressThePartsAndPostTheSameBytesWhenBothRelaysHaveCompression() {
-        Limits zstd = LIMITS.withEncoding(new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
+        TransportSettings zstd = LIMITS.withEncoding(new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
         byte[] body = BODY.clone();
         Arrays.fill(body, 1024, body.length, (byte) 'x');
         RelayOptions sender = beside(B, Relays.freeUrl(), zstd, uplinkOfA);
@@ -230,7 +229,7 @@ class UploadIT {
 
     @Test
     void shouldForwardOneRequestAndShowItWhenTheReceivingRelayKeepsNothing() {
-        besideA = beside(A, uplinkOfA, LIMITS.withSnapshotBytes(0), targetOfA);
+        besideA = Relays.withQuota(beside(A, uplinkOfA, LIMITS, targetOfA), 0);
         start(besideA);
         start(besideB);
         RawConnection b = post(BODY, HALF);
@@ -239,7 +238,7 @@ class UploadIT {
 
         assertThat(b.headers()).startsWith("HTTP/1.1 204 ");
         assertThat(posted).containsExactly(BODY);
-        assertThat(besideA.stateDir().resolve("snapshots")).doesNotExist();
+        assertThat(besideA.storage().snapshotDir()).doesNotExist();
         await().until(() -> underWay(besideA).isEmpty());
     }
 
@@ -269,7 +268,7 @@ class UploadIT {
 
     @Test
     void shouldRespond507WhenTheSnapshotExceedsTheQuota() {
-        start(beside(A, uplinkOfA, LIMITS.withSnapshotBytes(1 << 20), targetOfA));
+        start(Relays.withQuota(beside(A, uplinkOfA, LIMITS, targetOfA), 1 << 20));
         start(besideB);
 
         assertThat(post().headers()).startsWith("HTTP/1.1 507 ");
@@ -311,7 +310,7 @@ class UploadIT {
     void shouldShowNeitherTapNorMemberAnUploadWhenAFieldHasTheWrongWireType() {
         Relay receiver = start(besideA);
         JettyRaftTransport evil =
-                LIMITS.applyTo(JettyRaftTransport.builder(B, Relays.CLUSTER)).build(new RecordingCallback());
+                LIMITS.builder(B, Relays.CLUSTER).build(new RecordingCallback());
         running.add(0, evil);
         evil.addPeer(A, List.of(uplinkOfA), Dialect.PUSH);
         evil.start();
@@ -371,7 +370,7 @@ class UploadIT {
     void shouldChangeTheRateOfUplinksWhenItIsPut() {
         start(besideB);
         String rate = "{\"bytesPerSecond\":50000}";
-        try (RawConnection api = RawConnection.to(besideB.listenNode())) {
+        try (RawConnection api = RawConnection.to(besideB.api().listen())) {
             api.send("PUT /v1/snapshot-rate HTTP/1.0\nContent-Type: application/json\nContent-Length: " + rate.length()
                     + "\n\n" + rate);
             assertThat(api.headers()).contains(" 200 ");

@@ -1,6 +1,8 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.HeapLimits;
 import dev.rafthttp.UrlHost;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.events.EventLog;
@@ -37,7 +39,6 @@ import dev.rafthttp.sidecar.snapshots.SourceDirectory;
 import dev.rafthttp.sidecar.status.NodeStatus;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
-import dev.rafthttp.transport.ReceiveBudget;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
@@ -51,6 +52,9 @@ import org.slf4j.LoggerFactory;
 /** A running sidecar, between a transport and the node. Started once, by one thread, which also closes it. */
 public final class Sidecar implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Sidecar.class);
+
+    /** Received snapshot data that the node has not deleted by then is deleted. */
+    private static final Duration SNAPSHOT_MAX_AGE = Duration.ofDays(1);
 
     private final SidecarOptions options;
     private final Folders folders;
@@ -87,12 +91,14 @@ public final class Sidecar implements Service {
      */
     public Sidecar(SidecarOptions options, UnaryOperator<Handler> around) {
         this.options = options;
-        inbox = new NodeInbox(options.limits().heap().queueBytes());
+        SidecarOptions.Cluster cluster = options.cluster();
+        HeapLimits limits = options.transport().limits();
+        inbox = new NodeInbox(limits.queueBytes());
         folders = new Folders("the sidecar of member " + options.member());
         safety = new SafetyWatch(options.experiment(), log);
         tap = new Tap(safety::saw);
         raft = new RaftObserver(Optional.of(options.member()));
-        NodeEvents told = new NodeEvents(log, options.member(), options.names());
+        NodeEvents told = new NodeEvents(log, options.member(), cluster.names());
         events = new EventsApi(log);
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
         Optional<NodeFaults> nodeFaults = faults.map(made -> new NodeFaults(made, options.member()));
@@ -105,20 +111,20 @@ public final class Sidecar implements Service {
                 raft,
                 options.member());
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
-                folders.take(Folders.SNAPSHOT_DIR, options.snapshotDir()),
-                options.limits().snapshotBytes()));
+                folders.take(Folders.SNAPSHOT_DIR, options.storage().snapshotDir()),
+                options.storage().snapshotQuota()));
         snapshotStore = new ReceivedSnapshots(files);
         SnapshotEvents progress = new SnapshotEvents(told);
         transport = orReleased(() -> transport(node, progress));
         peers = orReleased(() -> new Peers(
                 transport,
                 options.member(),
-                options.cluster(),
-                options.dialect(),
+                cluster.id(),
+                cluster.dialect(),
                 removed,
-                options.peers(),
-                folders.take(Folders.STATE_DIR, options.stateDir()),
-                options.limits().peers()));
+                cluster.peers(),
+                folders.take(Folders.STATE_DIR, options.storage().stateDir()),
+                ApiSettings.MAX_PEERS));
         outgoing = new Outgoing(
                 options.member(),
                 peers,
@@ -126,9 +132,9 @@ public final class Sidecar implements Service {
                 told,
                 tap,
                 raft,
-                options.limits().heap().receiveBytes());
+                limits.receiveBytes());
         link = options.callback()
-                .<NodeLink>map(url -> new CallbackPoster(url, options.token(), options.callbackCa(), inbox))
+                .<NodeLink>map(to -> new CallbackPoster(to.url(), options.api().token(), to.trustedCa(), inbox))
                 .orElseGet(() -> new Readers(inbox));
         OutgoingSnapshots snapshots = new OutgoingSnapshots(
                 transport,
@@ -136,32 +142,32 @@ public final class Sidecar implements Service {
                 progress,
                 files,
                 new SourceDirectory(options.snapshotSourceDir()),
-                Math.max(1, options.limits().apiConnections() / 2));
+                ApiSettings.MAX_CONNECTIONS / 2);
         drain = new Drain(transport, inbox, link, snapshots);
-        NodeStatus status = new NodeStatus(transport, inbox, link, outgoing, raft, log, options.names());
+        NodeStatus status = new NodeStatus(transport, inbox, link, outgoing, raft, log, cluster.names());
         MetricsApi metricsApi = new MetricsApi(metrics, raft, safety.metrics(status.metrics()));
         health = new Health(transport::threads);
         Handler handler = new NodeApi(
                 outgoing,
                 link,
-                new PeersApi(peers, options.dialect()),
+                new PeersApi(peers, cluster.dialect()),
                 status,
                 events,
-                new SnapshotsApi(snapshots, snapshotStore, options.snapshotMaxAge()),
+                new SnapshotsApi(snapshots, snapshotStore, SNAPSHOT_MAX_AGE),
                 tap,
                 safety,
-                new FaultsApi(faults, options.names()::named),
+                new FaultsApi(faults, cluster.names()::named),
                 new SnapshotRateApi(transport::snapshotRate, transport::setSnapshotRate),
                 metricsApi,
                 health,
-                Json.version(options.version()));
+                Json.version(cluster.version()));
         api = new ApiServer(
-                options.listenNode(),
-                options.token(),
-                options.nodeTls(),
+                options.api().listen(),
+                options.api().token(),
+                options.api().tls(),
                 around.apply(new ReaderLimit(
-                        options.limits().apiReaders(), handler, Tap.PATH, EventsApi.PATH)),
-                options.limits().apiConnections());
+                        ApiSettings.MAX_READERS, handler, Tap.PATH, EventsApi.PATH)),
+                ApiSettings.MAX_CONNECTIONS);
     }
 
     private void later(Runnable task, long delayMillis) {
@@ -169,26 +175,20 @@ public final class Sidecar implements Service {
     }
 
     private JettyRaftTransport transport(NodeCallback node, SnapshotEvents progress) {
-        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(options.member(), options.cluster())
-                .peerUrls(options.advertised())
-                .peerDialect(options.dialect())
-                .serverVersion(options.version())
-                .heartbeatCoalescing(options.heartbeatCoalescing())
+        SidecarOptions.Cluster cluster = options.cluster();
+        JettyRaftTransport.Builder builder = options.transport()
+                .builder(options.member(), cluster.id())
+                .peerUrls(cluster.self().advertised())
+                .peerDialect(cluster.dialect())
+                .serverVersion(cluster.version())
                 .groups(true)
-                .unknownTypes(options.unknownTypes())
                 .closeTimeout(options.grace())
                 .listener(metrics.of(options.member()))
                 .listener(node.metrics())
                 .listener(raft.linksOf(options.member()))
                 .listener(progress)
-                .snapshots(snapshotStore)
-                .receiveBudget(new ReceiveBudget(options.limits().heap().receiveBytes()));
-        options.limits().applyTo(builder);
-        boolean isPlain =
-                options.listenPeers().stream().allMatch(url -> url.getScheme().equals("http"));
-        options.tls().ifPresent(isPlain ? builder::dialTls : builder::tls);
-        options.forwardProxy().ifPresent(builder::forwardProxy);
-        for (URI url : options.listenPeers()) {
+                .snapshots(snapshotStore);
+        for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
         }
@@ -211,14 +211,15 @@ public final class Sidecar implements Service {
         link.start();
         health.start();
         api.start();
+        SidecarOptions.Cluster cluster = options.cluster();
         LOG.info(
                 "sidecar of member {} in cluster {}, peers {}, for its node at {}",
-                options.names().shown(options.member()),
-                options.cluster(),
+                cluster.names().shown(options.member()),
+                cluster.id(),
                 peers.all().stream()
-                        .map(peer -> options.names().shown(peer.id()))
+                        .map(peer -> cluster.names().shown(peer.id()))
                         .toList(),
-                options.listenNode());
+                options.api().listen());
     }
 
     /** Releases the directories if the sidecar cannot run. */

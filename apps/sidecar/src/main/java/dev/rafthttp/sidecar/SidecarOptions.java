@@ -4,13 +4,13 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.sidecarclient.protocol.TrustedCa;
-import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,85 +18,65 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The options of a sidecar, validated.
+ * The settings of a sidecar.
  *
- * @param member the ID of this member
- * @param names the names that people give to members, including this one
- * @param advertised the URLs that this member tells its peers to use
- * @param listenPeers the URLs that it listens on for peers
- * @param peers all other members
- * @param tls TLS between members, only for dialling if all of listenPeers are http; empty if it is not used
- * @param forwardProxy through which peers are reached; empty if there is none
- * @param heartbeatCoalescing how long the heartbeat of a group may wait for those of others
- * @param dialect the dialect of peers that are added without one
- * @param version the etcd version that this member announces
- * @param listenNode the URL that the node uses to reach the sidecar
- * @param token the token that the node must send; empty if it needs none
- * @param nodeTls TLS with the node; empty if it is not used
- * @param callback the URL to which received messages are posted; empty if the node reads them
- * @param callbackCa the CA that must have issued the certificate of an https callback; empty for the CAs that the JVM
- *     trusts
- * @param unknownTypes whether the node gets messages whose type has an unknown number
- * @param snapshotDir the directory for received snapshot data
- * @param snapshotMaxAge after which received snapshot data is deleted, if the node has not done so
+ * @param callback where received messages are posted; empty if the node reads them
  * @param snapshotSourceDir the directory whose files the node may name as snapshot data; empty if there is none
- * @param stateDir the directory for peers that were changed at run time
- * @param grace how long the sidecar may take to stop
- * @param limits what messages and senders may take
- * @param experiment what the sidecar does for experiments
+ * @param grace how long the sidecar may take to shut down
  */
 public record SidecarOptions(
-        MemberId member,
-        ClusterId cluster,
-        MemberNames names,
-        List<URI> advertised,
-        List<URI> listenPeers,
-        List<NodePeer> peers,
-        Optional<PeerTls> tls,
-        Optional<URI> forwardProxy,
-        Duration heartbeatCoalescing,
-        Dialect dialect,
-        ServerVersion version,
-        URI listenNode,
-        Optional<TokenFile> token,
-        Optional<PeerTls> nodeTls,
-        Optional<URI> callback,
-        Optional<TrustedCa> callbackCa,
-        boolean unknownTypes,
-        Path snapshotDir,
-        Duration snapshotMaxAge,
+        Cluster cluster,
+        TransportSettings transport,
+        ApiSettings api,
+        Optional<Callback> callback,
+        Storage storage,
         Optional<Path> snapshotSourceDir,
-        Path stateDir,
         Duration grace,
-        Limits limits,
         Experiment experiment) {
 
-    /** The same options, except for the directories, which are in the given one, and the time to stop. */
-    public SidecarOptions in(Path folder, Duration otherGrace) {
-        return new SidecarOptions(
-                member,
-                cluster,
-                names,
-                advertised,
-                listenPeers,
-                peers,
-                tls,
-                forwardProxy,
-                heartbeatCoalescing,
-                dialect,
-                version,
-                listenNode,
-                token,
-                nodeTls,
-                callback,
-                callbackCa,
-                unknownTypes,
-                folder.resolve("snapshots"),
-                snapshotMaxAge,
-                snapshotSourceDir,
-                folder.resolve("state"),
-                otherGrace,
-                limits,
-                experiment);
+    /**
+     * The cluster as this member sees it at the start.
+     *
+     * @param peers all other members
+     * @param dialect of peers that are added without one
+     * @param version the etcd version that this member announces
+     */
+    public record Cluster(
+            ClusterId id,
+            Self self,
+            List<NodePeer> peers,
+            MemberNames names,
+            Dialect dialect,
+            ServerVersion version) {}
+
+    /**
+     * This member.
+     *
+     * @param listen the URLs on which it listens for peers
+     * @param advertised the URLs at which peers reach it
+     */
+    public record Self(MemberId id, List<URI> listen, List<URI> advertised) {}
+
+    /**
+     * The node's endpoint for received messages.
+     *
+     * @param trustedCa verifies an https URL; empty for the JVM's trust store
+     */
+    public record Callback(URI url, Optional<TrustedCa> trustedCa) {}
+
+    public MemberId member() {
+        return cluster.self().id();
+    }
+
+    public SidecarOptions withTransport(TransportSettings other) {
+        return new SidecarOptions(cluster, other, api, callback, storage, snapshotSourceDir, grace, experiment);
+    }
+
+    public SidecarOptions withStorage(Storage other) {
+        return new SidecarOptions(cluster, transport, api, callback, other, snapshotSourceDir, grace, experiment);
+    }
+
+    public SidecarOptions withGrace(Duration other) {
+        return new SidecarOptions(cluster, transport, api, callback, storage, snapshotSourceDir, other, experiment);
     }
 }

@@ -4,18 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Experiment;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -27,7 +26,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -50,29 +48,13 @@ class AbsentNodeIT extends SidecarFixture {
                 .mapToObj(number -> new NodePeer(peer((int) number), List.of(nobody), Dialect.PUSH))
                 .toList();
         return start(new SidecarOptions(
-                Sidecars.B,
-                ClusterId.parse("cafe"),
-                new MemberNames(Map.of()),
-                List.of(peerB),
-                List.of(peerB),
-                peers,
+                Sidecars.cluster(Sidecars.B, peerB, peers),
+                TransportSettings.DEFAULT,
+                ApiSettings.plain(nodeB),
                 Optional.empty(),
+                Storage.in(folder.resolve("state")),
                 Optional.empty(),
-                Duration.ZERO,
-                Dialect.PUSH,
-                new ServerVersion(3, 6, 0),
-                nodeB,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                false,
-                folder.resolve("snapshots"),
-                Duration.ofDays(1),
-                Optional.empty(),
-                folder.resolve("state"),
                 Duration.ofMillis(500),
-                Limits.OF_JVM,
                 Experiment.NONE));
     }
 

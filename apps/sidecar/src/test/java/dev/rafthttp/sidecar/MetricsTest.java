@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -108,10 +108,10 @@ class MetricsTest extends SidecarFixture {
     @Test
     void shouldExportEveryMetricThatTheAlertsAndTheGrafanaDashboardQuery() throws Exception {
         a();
-        start(Sidecars.withLimits(
+        start(Sidecars.with(
                 Sidecars.options(
                         Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
-                Limits.OF_JVM.withAccess(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
+                builder -> builder.access(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
         awaitStreams();
         post(frames(1, 1));
         Message fromUnknownMember =
@@ -128,7 +128,7 @@ class MetricsTest extends SidecarFixture {
             running.add(0, new Socket(peerB.getHost(), peerB.getPort()));
         }
         get(peerA.resolve("/raft"));
-        for (int i = 0; i <= Limits.OF_JVM.apiConnections() / 4; i++) {
+        for (int i = 0; i <= ApiSettings.MAX_CONNECTIONS / 4; i++) {
             running.add(0, new Socket(nodeB.getHost(), nodeB.getPort()));
         }
         String queries = Files.readString(Checkout.resolve("docs/prometheus/rules.yml"))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -115,7 +115,7 @@ class PeersIT extends SidecarFixture {
     @Test
     void shouldRefuseMorePeersThanTheLimit() throws Exception {
         a();
-        String many = IntStream.rangeClosed(1, Limits.OF_JVM.peers() + 1)
+        String many = IntStream.rangeClosed(1, ApiSettings.MAX_PEERS + 1)
                 .mapToObj(id -> "\"" + Integer.toHexString(0x1000 + id) + "\":" + peer(peerB))
                 .collect(Collectors.joining(","));
 

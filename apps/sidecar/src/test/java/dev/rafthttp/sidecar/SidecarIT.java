@@ -8,7 +8,6 @@ import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -111,10 +110,10 @@ class SidecarIT extends SidecarFixture {
                 .setContext(ByteString.copyFrom(new byte[2 * maxMessage]))
                 .build();
         a();
-        start(Sidecars.withLimits(
+        start(Sidecars.with(
                 Sidecars.options(
                         Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
-                Limits.OF_JVM.withHeap(new HeapLimits(maxMessage, maxPost, 1 << 20, 64 << 20))));
+                builder -> builder.maxMessageBytes(maxMessage).maxPostBytes(maxPost)));
         awaitStreams();
         DataInputStream in = read();
 

@@ -1,18 +1,17 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.spi.FileSnapshotStore.Key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.testkit.Command;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
@@ -433,14 +432,14 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     private void startWithQuotas(long ofA, long ofB) {
-        start(Sidecars.withLimits(
+        start(Sidecars.withQuota(
                 Sidecars.options(
                         Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty()),
-                Limits.OF_JVM.withSnapshotBytes(ofA)));
-        start(Sidecars.withLimits(
+                ofA));
+        start(Sidecars.withQuota(
                 Sidecars.options(
                         Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
-                Limits.OF_JVM.withSnapshotBytes(ofB)));
+                ofB));
     }
 
     @Test

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.internal.tls.TlsReloader;
-import dev.rafthttp.tls.TlsProtocol;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.slf4j.Logger;
@@ -23,13 +22,7 @@ public final class ReloadingTls {
      * @param connections names the connections in the log, such as "peers that are dialled"
      */
     public static <T extends SslContextFactory> T follow(TlsReloader files, T tls, String connections) {
-        TlsProtocol protocol = files.files().protocol();
-        tls.setIncludeProtocols(protocol.javaVersions());
-        if (!protocol.cipherSuites().isEmpty()) {
-            // Jetty's list of weak cipher suites would remove some that the user has chosen.
-            tls.setExcludeCipherSuites();
-            tls.setIncludeCipherSuites(protocol.javaCipherSuites());
-        }
+        tls.setIncludeProtocols(files.files().minVersion().andNewer());
         files.follow(context -> use(tls, context, connections));
         return tls;
     }

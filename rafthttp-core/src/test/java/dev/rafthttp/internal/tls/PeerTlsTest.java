@@ -9,7 +9,7 @@ import dev.rafthttp.fixture.TestCa.Issued;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -207,7 +207,7 @@ class PeerTlsTest {
                         AllowedPeers.ANY,
                         Optional.empty(),
                         MemberBinding.BY_HOST,
-                        TlsProtocol.ANY,
+                        TlsVersion.TLS_1_2,
                         PeerTls.DEFAULT_RENEWAL))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("there is no trusted CA file");

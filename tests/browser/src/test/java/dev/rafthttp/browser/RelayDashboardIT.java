@@ -9,7 +9,6 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.ColorScheme;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -63,7 +62,7 @@ class RelayDashboardIT {
                         frontend.getValue(),
                         members.get(frontend.getKey()).urls().get(0)))
                 .toArray(size -> new RelayMember[size])));
-        relay = new Relay(new LogNames(), options);
+        relay = new Relay(options);
         relay.start();
     }
 
@@ -89,7 +88,7 @@ class RelayDashboardIT {
             assertThat(browser.requests())
                     .isNotEmpty()
                     .allSatisfy(request -> assertThat(request.getAuthority())
-                            .isEqualTo(options.listenNode().getAuthority()));
+                            .isEqualTo(options.api().listen().getAuthority()));
         } finally {
             browser.close();
             relay.close();
@@ -98,7 +97,7 @@ class RelayDashboardIT {
     }
 
     private void open(int width, ColorScheme scheme) {
-        browser.open(options.listenNode().resolve("/"), width, scheme);
+        browser.open(options.api().listen().resolve("/"), width, scheme);
     }
 
     private static Message heartbeatToC() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.testkit.WriteLoad;
+import dev.rafthttp.tls.PeerTls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +73,8 @@ abstract class LargeInterop extends ClusterScenarios {
         try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "renewed")) {
             awaitPuts(load, 100);
             cluster.topology().certificates().renewThoseOfRelays();
-            await().atMost(PATIENCE).until(() -> loggedByRelays(ENDED_FOR_RENEWAL) >= streams);
+            await().atMost(PATIENCE.plus(PeerTls.DEFAULT_RENEWAL))
+                    .until(() -> loggedByRelays(ENDED_FOR_RENEWAL) >= streams);
             await("the writer and the reader of each stream to have a new one")
                     .atMost(PATIENCE)
                     .until(() -> audit.lines().stream()

@@ -4,7 +4,6 @@ import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,12 +55,10 @@ final class PeerCertificates {
 
     /** As {@link #options}, for a relay, which opens its streams again soon after {@link #renewThoseOfRelays}. */
     List<String> optionsOfRelay(String process, String... hosts) {
-        List<String> all = new ArrayList<>(options(process, hosts));
         if (ca.isPresent()) {
             hostsOfRelays.put(process, hosts);
-            all.add("--peer-tls-renewal=8s");
         }
-        return all;
+        return options(process, hosts);
     }
 
     /** Gives each relay a new key and certificate. */

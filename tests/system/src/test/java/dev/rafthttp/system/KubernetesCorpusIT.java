@@ -8,8 +8,8 @@ import static org.awaitility.Awaitility.await;
 import com.github.luben.zstd.ZstdInputStream;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Limits;
 import dev.rafthttp.admin.config.PeerEncoding;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -86,9 +86,9 @@ class KubernetesCorpusIT extends SidecarFixture {
                 folder,
                 Optional.empty(),
                 Optional.empty());
-        return Sidecars.withLimits(
-                Sidecars.withForwardProxy(usual, between.url()),
-                Limits.OF_JVM.withPeerTimeout(PATIENCE).withEncoding(encoding));
+        return usual.withTransport(TransportSettings.DEFAULT
+                .withEncoding(encoding)
+                .with(builder -> builder.forwardProxy(between.url()).unreachableTimeout(PATIENCE)));
     }
 
     private static List<Message> corpus() throws IOException {

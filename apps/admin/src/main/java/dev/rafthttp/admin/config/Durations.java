@@ -1,64 +1,72 @@
 package dev.rafthttp.admin.config;
 
+import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Parses the durations of options and fault plans, which are written as in etcd's options. */
+/** Parses durations as etcd does, which uses Go's {@code time.ParseDuration}. None is negative. */
 public final class Durations {
-    private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m|h)");
+    private static final String EXPECTED = "a duration such as 500ms, 1.5s or 1m30s";
 
-    private static final Duration LONGEST = Duration.ofHours(1);
+    private static final Pattern PART = Pattern.compile("(\\d{1,19}(?:\\.\\d{0,19})?|\\.\\d{1,19})([^\\d.]+)");
+
+    /** Go accepts both the micro sign and the Greek letter. */
+    private static final Map<String, Long> NANOS = Map.of(
+            "ns", 1L,
+            "us", 1_000L,
+            "\u00b5s", 1_000L,
+            "\u03bcs", 1_000L,
+            "ms", 1_000_000L,
+            "s", 1_000_000_000L,
+            "m", 60_000_000_000L,
+            "h", 3_600_000_000_000L);
 
     private Durations() {}
 
-    /** Reads a duration from 1 ms to an hour. Empty if the text is null, or is invalid and added to the errors. */
-    public static Optional<Duration> read(String name, @Nullable String text, ValidationErrors errors) {
-        return read(name, text, false, errors);
-    }
-
-    /** Reads a delay from 0 to a second. Zero if the text is null, or is invalid and added to the errors. */
-    public static Duration readDelay(String name, @Nullable String text, ValidationErrors errors) {
-        if (text == null || text.strip().matches("0(ms|s)?")) {
+    /**
+     * Parses {@code 0}, or decimal numbers that each have a unit: ns, us, ms, s, m or h.
+     *
+     * @throws IllegalArgumentException if the text has another form, or overflows in nanoseconds
+     */
+    public static Duration parse(String text) {
+        String unsigned = text.strip().replaceFirst("^\\+", "");
+        if (unsigned.equals("0")) {
             return Duration.ZERO;
         }
-        Optional<Duration> delay = read(name, text, new ValidationErrors()).filter(time -> time.toMillis() <= 1000);
-        if (delay.isEmpty()) {
-            errors.add(name, text, "0, or a number with a unit, ms or s, up to 1s");
+        BigDecimal nanos = BigDecimal.ZERO;
+        Matcher part = PART.matcher(unsigned);
+        do {
+            Long unit = part.lookingAt() ? NANOS.get(part.group(2)) : null;
+            if (unit == null) {
+                throw new IllegalArgumentException("expected " + EXPECTED);
+            }
+            nanos = nanos.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit)));
+            part.region(part.end(), unsigned.length());
+        } while (part.regionStart() < unsigned.length());
+        if (nanos.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
+            throw new IllegalArgumentException("expected at most 2562047h");
         }
-        return delay.orElse(Duration.ZERO);
+        return Duration.ofNanos(nanos.longValue());
     }
 
-    /** As {@link #read(String, String, ValidationErrors)}, but also in hours, and of any length. */
-    public static Optional<Duration> readAge(String name, @Nullable String text, ValidationErrors errors) {
-        return read(name, text, true, errors);
-    }
-
-    private static Optional<Duration> read(String name, @Nullable String text, boolean isAge, ValidationErrors errors) {
+    /** Reads a duration above 0 and up to an hour. Empty if the text is null, or is invalid and added to the errors. */
+    public static Optional<Duration> read(String name, @Nullable String text, ValidationErrors errors) {
         if (text == null) {
             return Optional.empty();
         }
-        Matcher matcher = DURATION.matcher(text.strip());
-        if (matcher.matches() && (isAge || !matcher.group(2).equals("h"))) {
-            long number = Long.parseLong(matcher.group(1));
-            Duration duration = switch (matcher.group(2)) {
-                case "ms" -> Duration.ofMillis(number);
-                case "s" -> Duration.ofSeconds(number);
-                case "h" -> Duration.ofHours(number);
-                default -> Duration.ofMinutes(number);
-            };
-            if (!duration.isZero() && (isAge || duration.compareTo(LONGEST) <= 0)) {
+        try {
+            Duration duration = parse(text);
+            if (!duration.isZero() && duration.compareTo(Duration.ofHours(1)) <= 0) {
                 return Optional.of(duration);
             }
+            errors.add(name, text, "more than 0, and at most 1h");
+        } catch (IllegalArgumentException e) {
+            errors.add(name, text, EXPECTED);
         }
-        errors.add(
-                name,
-                text,
-                isAge
-                        ? "a number above 0 with a unit, ms, s, m or h"
-                        : "a number with a unit, ms, s or m, from 1ms to 3600s");
         return Optional.empty();
     }
 }

@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.UrlHost;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.sidecarclient.protocol.SidecarAddress;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.tls.PeerTls;
@@ -85,7 +85,7 @@ public final class ApiServer implements AutoCloseable {
      * @param tls for {@code https}: certificate and key, which are read again when they change
      */
     public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api) {
-        this(listen, token, tls, api, Limits.OF_JVM.apiConnections());
+        this(listen, token, tls, api, ApiSettings.MAX_CONNECTIONS);
     }
 
     /**
@@ -115,7 +115,7 @@ public final class ApiServer implements AutoCloseable {
 
     /** @param lastBytes how long requests may go on when it is closed */
     public ApiServer(URI listen, Handler api, Duration lastBytes) {
-        this(listen, api, UnaryOperator.identity(), lastBytes, Optional.empty(), Limits.OF_JVM.apiConnections());
+        this(listen, api, UnaryOperator.identity(), lastBytes, Optional.empty(), ApiSettings.MAX_CONNECTIONS);
     }
 
     private ApiServer(

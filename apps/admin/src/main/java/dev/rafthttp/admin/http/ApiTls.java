@@ -3,7 +3,6 @@ package dev.rafthttp.admin.http;
 import dev.rafthttp.support.RateLimitedLogger;
 import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsProtocol;
 import java.io.Closeable;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
@@ -22,13 +21,7 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
     ApiTls(PeerTls files) {
         this.files = files;
         setNeedClientAuth(files.clientCertAuth());
-        TlsProtocol protocol = files.protocol();
-        setIncludeProtocols(protocol.javaVersions());
-        if (!protocol.cipherSuites().isEmpty()) {
-            // Jetty's list of weak cipher suites would remove some that the user has chosen.
-            setExcludeCipherSuites();
-            setIncludeCipherSuites(protocol.javaCipherSuites());
-        }
+        setIncludeProtocols(files.minVersion().andNewer());
     }
 
     /** Puts TLS around the protocol of a connector that is not started yet. */

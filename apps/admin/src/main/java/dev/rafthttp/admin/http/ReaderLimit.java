@@ -40,7 +40,7 @@ public final class ReaderLimit extends Handler.Wrapper {
                         response,
                         callback,
                         HttpStatus.SERVICE_UNAVAILABLE_503,
-                        path + " has " + max + " readers already: expected at most as many as --max-node-readers says");
+                        path + " has " + max + " readers already, which is the limit");
                 return true;
             }
             Request.addCompletionListener(request, ended -> places.release());

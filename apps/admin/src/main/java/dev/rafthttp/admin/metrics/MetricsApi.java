@@ -48,7 +48,6 @@ public final class MetricsApi {
         registry.register(transports);
         registry.register(new RaftMetrics(raft));
         others.forEach(registry::register);
-        registry.register(DroppedLogLines.metric());
         registry.register(Collectors.counter(
                 "rafthttp_refused_requests_total",
                 "Requests to the HTTP API that were refused, by the status of the response",

@@ -11,7 +11,6 @@ import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +20,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLSocket;
@@ -52,7 +50,7 @@ class ApiTlsTest {
     void start() throws IOException {
         PeerTls issued = ca.mutual(folder, "node", "127.0.0.1");
         files = PeerTls.of(issued.certFile(), issued.keyFile())
-                .speaking(new TlsProtocol(TlsVersion.TLS_1_3, TlsVersion.TLS_1_3, List.of()));
+                .withMinVersion(TlsVersion.TLS_1_3);
         Path token = Files.writeString(folder.resolve("token"), SECRET.orElseThrow());
         server = new ApiServer(
                 url, Optional.of(TokenFile.read(token)), Optional.of(files), new Handler.Abstract.NonBlocking() {

@@ -1,6 +1,5 @@
 package dev.rafthttp.cli.check;
 
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
@@ -23,10 +22,10 @@ import picocli.CommandLine.Parameters;
         description = "Check Raft's safety properties in messages recorded by tap. Prints each violation with the two"
                 + " messages that prove it.",
         exitCodeList = {
-            "0:no violation was found",
-            "1:a file cannot be read, or was not written by tap",
+            "0:No violation was found",
+            "1:A file cannot be read, or was not written by tap",
             Commands.EXIT_2,
-            "3:a safety property was violated"
+            "3:A safety property was violated"
         })
 @Examples("""
         rafthttp check trace.jsonl
@@ -35,20 +34,17 @@ import picocli.CommandLine.Parameters;
 public final class CheckCommand implements Callable<Integer> {
     private static final int VIOLATED = 3;
 
-    private final ValidationErrors errors;
     private final InputStream in;
     private final PrintStream out;
     private final PrintStream err;
 
     @Mixin
-    private LogOptions log;
+    private final LogOptions log = new LogOptions();
 
-    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Files written by tap --output; - is standard input")
+    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Files written by tap --output; - is standard input.")
     private List<String> files = List.of();
 
-    /** @param errors the errors found so far */
-    public CheckCommand(ValidationErrors errors, InputStream in, PrintStream out, PrintStream err) {
-        this.errors = errors;
+    public CheckCommand(InputStream in, PrintStream out, PrintStream err) {
         this.in = in;
         this.out = out;
         this.err = err;
@@ -56,8 +52,7 @@ public final class CheckCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        log.check(errors);
-        errors.throwIfAny();
+        log.apply();
         SafetyChecker checker = new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, out::println);
         for (String file : files) {
             try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {

@@ -3,12 +3,11 @@ package dev.rafthttp.cli.decode;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.capture.CaptureDecoder;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.cli.options.Values;
+import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.zstd.ZstdCompression;
@@ -39,10 +38,13 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp decode}: prints the messages of a captured body. */
 @Command(
         name = "decode",
-        description =
-                "Prints the messages of a captured body, one per line: where in the file, from and to, type, term, index,"
-                        + " entries, bytes, commit.",
-        exitCodeList = {"0:all was read", "1:it cannot be read, or the first corrupt byte was met", Commands.EXIT_2})
+        description = "Print the messages of a captured stream or snapshot. Each line has the offset, sender, recipient,"
+                + " type, term, index, entries, bytes and commit index.",
+        exitCodeList = {
+            "0:Success",
+            "1:The file cannot be read, or is corrupt",
+            Commands.EXIT_2
+        })
 @Examples("""
         rafthttp decode --stream message body.bin
         rafthttp decode --stream msgappv2 --response response.bin request.bin
@@ -52,8 +54,6 @@ public final class DecodeCommand implements Callable<Integer> {
     private static final String MSGAPP = "msgappv2";
     private static final String MESSAGE = "message";
     private static final String SNAPSHOT = "snapshot";
-    private static final String LOCAL = "--local";
-    private static final String REMOTE = "--remote";
     private static final String EXTENSIONS = "--extensions";
     private static final String RESPONSE = "--response";
     private static final String ZSTD = "zstd";
@@ -68,57 +68,53 @@ public final class DecodeCommand implements Callable<Integer> {
 
     private static final String STANDARD_INPUT = "-";
 
-    private final ValidationErrors errors;
     private final InputStream in;
     private final PrintStream out;
     private final PrintStream err;
 
     @Mixin
-    private LogOptions log;
+    private final LogOptions log = new LogOptions();
 
     @Option(
             names = STREAM,
             paramLabel = "FORMAT",
-            description =
-                    "what the body is: msgappv2 or message, which are frame after frame, or snapshot, which is a message and its"
-                            + " data")
-    private @Nullable String stream;
+            required = true,
+            description = "Format of the body: msgappv2, message or snapshot. Required.")
+    private String stream = "";
 
     @Option(
-            names = LOCAL,
+            names = "--local",
             paramLabel = "HEX",
-            description =
-                    "the member that read it, which short frames and those of groups leave out (default: not told)")
-    private @Nullable String local;
+            description = "ID of the receiving member, which compact frames omit.")
+    private @Nullable MemberId local;
 
-    @Option(names = REMOTE, paramLabel = "HEX", description = "the member that wrote it (default: not told)")
-    private @Nullable String remote;
+    @Option(
+            names = "--remote",
+            paramLabel = "HEX",
+            description = "ID of the sending member, which compact frames omit.")
+    private @Nullable MemberId remote;
 
     @Option(
             names = EXTENSIONS,
             paramLabel = "LIST",
-            description = "with msgappv2 or message, the X-Rafthttp-Extensions of the response, as in crc32c,zstd"
-                    + " (default none)")
+            description = "The X-Rafthttp-Extensions of the stream's response, such as crc32c,zstd.")
     private @Nullable String extensions;
 
     @Option(
             names = RESPONSE,
             paramLabel = "FILE",
-            description = "instead of --extensions: the captured response, with its HTTP headers")
+            description = "Path to the captured response with its headers, instead of --extensions.")
     private @Nullable String response;
 
-    @Option(names = "--json", description = "print one JSON object per line, with the whole message")
+    @Option(names = "--json", fallbackValue = "true", description = "Print each whole message as a line of JSON.")
     private boolean json;
 
     @Parameters(
             paramLabel = "FILE",
-            arity = "0..1",
-            description = "the body, or one direction of an HTTP connection; - is standard input")
-    private @Nullable String capture;
+            description = "The body, or one direction of an HTTP connection; - is standard input.")
+    private String capture = "";
 
-    /** @param errors the errors found so far */
-    public DecodeCommand(ValidationErrors errors, InputStream in, PrintStream out, PrintStream err) {
-        this.errors = errors;
+    public DecodeCommand(InputStream in, PrintStream out, PrintStream err) {
         this.in = in;
         this.out = out;
         this.err = err;
@@ -126,17 +122,15 @@ public final class DecodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        log.check(errors);
-        long reader = id(LOCAL, local);
-        long writer = id(REMOTE, remote);
-        checkStream();
-        List<String> given = givenExtensions();
-        if (capture == null) {
-            errors.missing("FILE", "a captured body, or - for standard input");
+        log.apply();
+        long reader = local == null ? 0 : local.value();
+        long writer = remote == null ? 0 : remote.value();
+        if (!List.of(MSGAPP, MESSAGE, SNAPSHOT).contains(stream)) {
+            throw OptionException.invalid(STREAM, stream, "msgappv2, message or snapshot");
         }
-        errors.throwIfAny();
+        List<String> given = givenExtensions();
         PrintWriter text = new PrintWriter(out, false, StandardCharsets.UTF_8);
-        try (InputStream file = open(String.valueOf(capture))) {
+        try (InputStream file = open(capture)) {
             HttpCapture body = new HttpCapture(file);
             if (!body.nextStream()) {
                 throw new IOException("none of its HTTP messages is a stream or a snapshot");
@@ -166,17 +160,17 @@ public final class DecodeCommand implements Callable<Integer> {
             return List.of();
         }
         if (SNAPSHOT.equals(stream)) {
-            errors.add(STREAM, String.valueOf(stream), "msgappv2 or message, with " + EXTENSIONS + " or " + RESPONSE);
+            throw OptionException.invalid(STREAM, stream, "msgappv2 or message, with " + EXTENSIONS + " or " + RESPONSE);
         }
         if (extensions == null) {
             return pickedBy(String.valueOf(response));
         }
         if (response != null) {
-            errors.add(RESPONSE, response, "either this option or " + EXTENSIONS);
+            throw OptionException.invalid(RESPONSE, response, "either this option or " + EXTENSIONS);
         }
         List<String> tokens = List.of(StringUtil.csvSplit(extensions.toLowerCase(Locale.ROOT)));
         if (!TOKENS.containsAll(tokens)) {
-            errors.add(EXTENSIONS, extensions, "some of " + String.join(", ", TOKENS));
+            throw OptionException.invalid(EXTENSIONS, extensions, "some of " + String.join(", ", TOKENS));
         }
         return tokens;
     }
@@ -193,11 +187,10 @@ public final class DecodeCommand implements Callable<Integer> {
                 }
                 return List.of();
             }
-            errors.add(RESPONSE, name, expected);
+            throw OptionException.invalid(RESPONSE, name, expected);
         } catch (IOException | InvalidPathException e) {
-            errors.add(RESPONSE, name, expected + ", but it " + reason(e));
+            throw OptionException.invalid(RESPONSE, name, expected + ", but it " + reason(e));
         }
-        return List.of();
     }
 
     private CaptureDecoder decoder(HttpCapture body, List<String> selected, FramePrinter printer) throws IOException {
@@ -230,22 +223,6 @@ public final class DecodeCommand implements Callable<Integer> {
             return "cannot be read: there is no such file";
         }
         return e instanceof IOException ? "cannot be read: " + e.getMessage() : String.valueOf(e.getMessage());
-    }
-
-    private void checkStream() {
-        if (stream == null || !List.of(MSGAPP, MESSAGE, SNAPSHOT).contains(stream)) {
-            String expected = String.join(", ", MSGAPP, MESSAGE) + " or " + SNAPSHOT;
-            if (stream == null) {
-                errors.missing(STREAM, expected);
-            } else {
-                errors.add(STREAM, stream, expected);
-            }
-        }
-    }
-
-    /** Reads a member's ID; 0, which stands for no member, if none is given. */
-    private long id(String option, @Nullable String hex) {
-        return Values.memberId(option, hex, errors).map(MemberId::value).orElse(0L);
     }
 
     private InputStream open(String name) throws IOException {

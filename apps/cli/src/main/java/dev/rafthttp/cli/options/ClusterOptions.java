@@ -1,29 +1,52 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
+import java.net.URI;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that name all members of a cluster. They are those of etcd. */
+/** The options that name the members of a cluster, as in etcd. */
+@Section("Cluster")
 public class ClusterOptions {
     public static final String INITIAL_CLUSTER = "--initial-cluster";
-    public static final String TOKEN = "--initial-cluster-token";
 
     @Option(
             names = INITIAL_CLUSTER,
-            paramLabel = "a=URL,…",
-            description = "the peer URLs that all members advertise, as etcd has them; a name may have several")
-    public @Nullable String initialCluster;
+            paramLabel = "NAME=URL,...",
+            description = "Names and advertised peer URLs of all members, as in etcd.")
+    public NamedUrls initialCluster = NamedUrls.NONE;
 
     @Option(
-            names = TOKEN,
+            names = "--initial-cluster-token",
             paramLabel = "TOKEN",
             defaultValue = "etcd-cluster",
-            description = "the IDs are derived from it and the peer URLs, as in etcd (default etcd-cluster)")
-    public String token = "";
+            description = "Token from which, with the peer URLs, the member and cluster IDs are derived.")
+    private String token = "";
 
-    /** The names of all members, also of members whose URLs are wrong. */
-    public final Set<String> names() {
-        return NamedValues.names(initialCluster);
+    /** The IDs that etcd derives, by name. */
+    public final Map<String, MemberId> derivedIds() {
+        Map<String, MemberId> ids = new LinkedHashMap<>();
+        Set<URI> seen = new HashSet<>();
+        initialCluster.byName().forEach((name, urls) -> {
+            for (URI url : urls) {
+                if (!seen.add(url)) {
+                    throw OptionException.because(INITIAL_CLUSTER, name + "=" + url, "this URL is listed twice");
+                }
+            }
+            ids.put(name, ClusterIdentity.memberId(urls, token));
+        });
+        return ids;
+    }
+
+    /** Rejects a name that {@code --initial-cluster} does not have. */
+    public final void checkName(String option, String name) {
+        if (!initialCluster.names().contains(name)) {
+            throw OptionException.invalid(
+                    option, name, "a name in " + INITIAL_CLUSTER + ": " + String.join(", ", initialCluster.names()));
+        }
     }
 }

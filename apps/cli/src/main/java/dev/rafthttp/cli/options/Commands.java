@@ -1,162 +1,169 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.admin.config.Version;
-import dev.rafthttp.internal.util.LogText;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.function.Function;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Runs {@code rafthttp COMMAND}, in the same way for every command: each option may also be set by an environment
- * variable or in a file, each command has {@code --config-file}, {@code --version} and {@link Help}, and all validation
- * errors are reported together.
+ * Runs {@code rafthttp COMMAND}. Every command has {@code --help}, {@code --version} and {@code --config-file}, takes
+ * its options also from the environment, and reports a failure on one line.
  */
 public final class Commands {
     private static final Logger LOG = LoggerFactory.getLogger(Commands.class);
 
-    /** The exit codes that several commands share, and what they mean. */
-    public static final String EXIT_0 = "0:it was told to stop";
-
-    public static final String EXIT_1 = "1:it cannot run, for example because a port is in use";
-    public static final String EXIT_2 = "2:an option is wrong";
-    public static final String EXIT_3 = "3:after an error, such as a lack of memory, its state is not certain";
+    // The exit statuses that several commands share.
+    public static final String EXIT_0 = "0:Clean shutdown";
+    public static final String EXIT_1 = "1:Cannot run, for example because a port is in use";
+    public static final String EXIT_2 = "2:Invalid option";
+    public static final String EXIT_3 = "3:Fatal error, such as running out of memory";
 
     private Commands() {}
 
     /**
-     * Runs a command line and returns when the command has ended.
+     * Runs a command line, and returns its exit status when the command has ended.
      *
-     * @param commands makes the commands. They add what is wrong to the given errors, and then throw them.
-     * @return the exit status
+     * @param commands annotated objects and {@link CommandGroup}s
      */
     public static int run(
-            String[] args,
+            String[] args, Map<String, String> environment, PrintStream out, PrintStream err, List<?> commands) {
+        List<String> words = withoutAliases(List.of(args));
+        CommandLine root = tree(commands, words);
+        CommandLine command = named(root, words);
+        String prefix = command.getCommandSpec().qualifiedName() + ": ";
+        try {
+            return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
+        } catch (UnmatchedArgumentException e) {
+            err.println(prefix + oneLine(OptionException.redact(String.valueOf(e.getMessage()))));
+            e.printSuggestions(new PrintWriter(err, true, StandardCharsets.UTF_8));
+            err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
+            return CommandLine.ExitCode.USAGE;
+        } catch (ParameterException e) {
+            err.println(prefix + oneLine(explain(e)));
+            return CommandLine.ExitCode.USAGE;
+        } catch (OptionException e) {
+            err.println(prefix + oneLine(e.getMessage()));
+            return CommandLine.ExitCode.USAGE;
+        } catch (CannotRunException e) {
+            err.println(prefix + oneLine(e.getMessage()));
+            return e.exitStatus();
+        } catch (Exception e) {
+            err.println(prefix + oneLine(causes(e)));
+            return CommandLine.ExitCode.SOFTWARE;
+        }
+    }
+
+    private static int execute(
+            CommandLine root,
+            List<String> words,
             Map<String, String> environment,
             PrintStream out,
-            PrintStream err,
-            Function<ValidationErrors, List<?>> commands) {
-        ValidationErrors errors = new ValidationErrors();
-        try {
-            return commandLine(args, environment, out, err, errors, commands.apply(errors))
-                    .execute(args);
-        } finally {
-            Logs.flush();
+            Consumer<String> warnings)
+            throws Exception {
+        CommandLine command = named(root, words);
+        CommandSpec spec = command.getCommandSpec();
+        // An invalid environment or file must not hide the help.
+        boolean onlyPrints = words.stream().anyMatch(word -> word.matches("-h|--help|--version"));
+        Settings settings = onlyPrints ? Settings.of(List.of(), Map.of()) : Settings.of(words, environment);
+        root.setDefaultValueProvider(settings).parseArgs(words.toArray(String[]::new));
+        if (command.isVersionHelpRequested()) {
+            out.println("rafthttp " + Version.text());
+            return CommandLine.ExitCode.OK;
         }
+        if (command.isUsageHelpRequested()) {
+            out.print(Help.of(spec));
+            return CommandLine.ExitCode.OK;
+        }
+        if (!(spec.userObject() instanceof Callable<?> callable)) {
+            throw OptionException.missing("COMMAND", "one of " + String.join(", ", spec.subcommands().keySet()));
+        }
+        settings.check(spec, warnings);
+        try {
+            return (Integer) callable.call();
+        } catch (Exception e) {
+            LOG.debug("the command failed", e);
+            throw e;
+        } finally {
+            Logs.close();
+        }
+    }
+
+    /** Turns {@code help COMMAND} into {@code COMMAND --help}, and {@code version} into {@code --version}. */
+    private static List<String> withoutAliases(List<String> words) {
+        if (words.isEmpty() || words.get(0).equals("help")) {
+            return Stream.concat(
+                            words.stream().filter(word -> !word.matches("help|version|-h|--help")), Stream.of("--help"))
+                    .toList();
+        }
+        return words.get(0).equals("version") ? List.of("--version") : words;
+    }
+
+    /** The command or group with which the words begin. */
+    private static CommandLine named(CommandLine parent, List<String> words) {
+        CommandLine child = words.isEmpty() ? null : parent.getSubcommands().get(words.get(0));
+        return child == null ? parent : named(child, words.subList(1, words.size()));
     }
 
     /**
-     * Prepares a command line.
+     * Builds the parser.
      *
-     * @param args may name the configuration file
-     * @param errors gets what is wrong with the file, and with the options of a command before it runs
+     * @param words if they name a command, only that one is included, because reading the others would delay its start
      */
-    public static CommandLine commandLine(
-            String[] args,
-            Map<String, String> environment,
-            PrintStream out,
-            PrintStream err,
-            ValidationErrors errors,
-            List<?> commands) {
-        ConfigFile file = ConfigFile.ofCommandLine(args, environment, errors);
-        Settings settings = new Settings(environment, file);
-        // This must come after the commands are added: a command does not inherit what was set before.
-        return tree(commands, List.of(args))
-                .setDefaultValueProvider(settings)
-                .setInterpolateVariables(false)
-                .setExpandAtFiles(false)
-                .setUnmatchedArgumentsAllowed(true)
-                .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8))
-                .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
-                .setParameterExceptionHandler((wrong, ignored) -> {
-                    err.println(name(wrong.getCommandLine().getCommandSpec()) + ": " + wrong.getMessage());
-                    return CommandLine.ExitCode.USAGE;
-                })
-                .setExecutionExceptionHandler((failure, command, ignored) -> {
-                    LOG.debug("the command failed", failure);
-                    Logs.flush();
-                    if (failure instanceof ValidationException wrong) {
-                        wrong.errors().forEach(line -> err.println(name(command.getCommandSpec()) + ": " + line));
-                        return CommandLine.ExitCode.USAGE;
-                    }
-                    if (failure instanceof CannotRunException cannot) {
-                        err.println(name(command.getCommandSpec()) + ": " + cannot.getMessage());
-                        return cannot.exitStatus();
-                    }
-                    err.println(name(command.getCommandSpec()) + ": " + reasons(failure));
-                    return CommandLine.ExitCode.SOFTWARE;
-                })
-                .setExecutionStrategy(parsed -> {
-                    CommandLine chosen = last(parsed).commandSpec().commandLine();
-                    CommandSpec command = chosen.getCommandSpec();
-                    if (!command.subcommands().isEmpty()) {
-                        return helpWithGroup(chosen, out, err);
-                    }
-                    if (chosen.isUsageHelpRequested()) {
-                        out.print(Help.of(chosen, parsed.originalArgs().contains(Help.ALL)));
-                        return CommandLine.ExitCode.OK;
-                    }
-                    if (chosen.isVersionHelpRequested()) {
-                        out.println("rafthttp " + Version.text());
-                        return CommandLine.ExitCode.OK;
-                    }
-                    refuseRepeatedOptions(last(parsed));
-                    check(command, file, errors);
-                    settings.warnings(command).forEach(line -> err.println(name(command) + ": warning: " + line));
-                    return new CommandLine.RunLast().execute(parsed);
-                });
-    }
-
-    /** A failure that nobody has foreseen, with its causes on one line. The log has its stack trace at the level debug. */
-    private static String reasons(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .map(each -> each.getMessage() == null
-                        ? each.getClass().getSimpleName()
-                        : LogText.oneLine(each.getMessage()))
-                .distinct()
-                .collect(Collectors.joining(": "));
-    }
-
-    /** The command that the arguments name, or else all. To read the options of the others would delay each start. */
-    static CommandLine tree(List<?> commands, List<String> args) {
-        CommandLine root = new CommandLine(CommandSpec.create().name("rafthttp"));
-        add(root, commands, args);
+    public static CommandLine tree(List<?> commands, List<String> words) {
+        CommandGroup all = new CommandGroup("rafthttp", "Carry Raft messages over HTTP in etcd's wire format.", commands);
+        // These apply only to the subcommands that exist already.
+        CommandLine root = line(all, words).setInterpolateVariables(false).setExpandAtFiles(false);
+        Converters.register(root);
         return root;
     }
 
-    private static void add(CommandLine parent, List<?> commands, List<String> args) {
-        List<?> named = commands.stream()
-                .filter(command -> !args.isEmpty() && nameOf(command).equals(args.get(0)))
-                .toList();
-        for (Object command : named.isEmpty() ? commands : named) {
-            CommandLine line;
-            if (command instanceof CommandGroup group) {
-                line = new CommandLine(CommandSpec.create().name(group.name()));
-                line.getCommandSpec().usageMessage().description(group.description());
-                add(line, group.commands(), named.isEmpty() ? List.of() : args.subList(1, args.size()));
-            } else {
-                line = new CommandLine(command);
-                addCommonOptions(line.getCommandSpec());
+    private static CommandLine line(Object command, List<String> words) {
+        CommandLine line;
+        if (command instanceof CommandGroup group) {
+            line = new CommandLine(CommandSpec.create().name(group.name()));
+            line.getCommandSpec().usageMessage().description(group.description());
+            List<?> named = group.commands().stream()
+                    .filter(each -> !words.isEmpty() && nameOf(each).equals(words.get(0)))
+                    .toList();
+            for (Object each : named.isEmpty() ? group.commands() : named) {
+                line.addSubcommand(line(each, named.isEmpty() ? List.of() : words.subList(1, words.size())));
             }
-            Help.addTo(line.getCommandSpec());
-            parent.addSubcommand(line);
+        } else {
+            line = new CommandLine(command);
+            line.getCommandSpec()
+                    .addOption(OptionSpec.builder(ConfigFile.OPTION)
+                            .type(String.class)
+                            .paramLabel("FILE")
+                            .description("Path to a YAML file whose keys are options without their dashes.")
+                            .build());
         }
+        line.getCommandSpec()
+                .addOption(OptionSpec.builder("--version")
+                        .versionHelp(true)
+                        .description("Print the version and exit.")
+                        .build())
+                .addOption(OptionSpec.builder("-h", "--help")
+                        .usageHelp(true)
+                        .description("Print this help and exit.")
+                        .build());
+        return line;
     }
 
     private static String nameOf(Object command) {
@@ -165,71 +172,25 @@ public final class Commands {
                 : command.getClass().getAnnotation(CommandLine.Command.class).name();
     }
 
-    private static void addCommonOptions(CommandSpec command) {
-        command.addOption(OptionSpec.builder(ConfigFile.OPTION)
-                        .type(String.class)
-                        .paramLabel("FILE")
-                        .description("a YAML file with options as keys, without their dashes")
-                        .build())
-                .addOption(OptionSpec.builder("--version")
-                        .versionHelp(true)
-                        .description("print the version, and nothing else")
-                        .build());
-    }
-
-    /** Handles a command line that names a group, but none of its commands. */
-    private static int helpWithGroup(CommandLine group, PrintStream out, PrintStream err) {
-        Set<String> known = group.getSubcommands().keySet();
-        if (!group.getUnmatchedArguments().isEmpty()) {
-            String given = LogText.oneLine(group.getUnmatchedArguments().get(0));
-            err.println(name(group.getCommandSpec()) + ": there is no command '" + given + "': expected one of "
-                    + String.join(", ", known) + Spelling.suggestion(given, "", known));
-            return CommandLine.ExitCode.USAGE;
+    /** Reports the failure of a converter in the same form as every other invalid value. */
+    private static @Nullable String explain(ParameterException failure) {
+        ArgSpec argument = failure.getArgSpec();
+        if (argument == null || failure.getValue() == null || !(failure.getCause() instanceof IllegalArgumentException cause)) {
+            return OptionException.redact(String.valueOf(failure.getMessage()));
         }
-        (group.isUsageHelpRequested() ? out : err).print(Help.of(group, false));
-        return group.isUsageHelpRequested() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.USAGE;
+        String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
+        return OptionException.because(name, failure.getValue(), cause.getMessage()).getMessage();
     }
 
-    /** Adds to the errors whatever the command line and the file contain that is not an option of the command. */
-    private static void check(CommandSpec command, ConfigFile file, ValidationErrors errors) {
-        boolean mayBeValue = false;
-        for (String given : command.commandLine().getUnmatchedArguments()) {
-            boolean isOption = given.startsWith("-");
-            // The value of an unknown option is no second error.
-            if (isOption || !mayBeValue) {
-                String name = isOption ? given.split("=", 2)[0] : given;
-                errors.unknown(
-                        name,
-                        "one of the options that " + Help.ALL + " lists"
-                                + Spelling.suggestion(
-                                        name,
-                                        "--",
-                                        command.optionsMap().keySet().stream()
-                                                .filter(known -> known.startsWith("--"))
-                                                .toList()));
-            }
-            mayBeValue = isOption && !given.contains("=");
-        }
-        file.check(command.options().stream().map(Settings::key).collect(Collectors.toSet()), errors);
+    /** An unexpected failure with its causes. The debug log has the stack trace. */
+    private static String causes(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getClass().getSimpleName()))
+                .distinct()
+                .collect(Collectors.joining(": "));
     }
 
-    /** For an option in a group, picocli would begin the group anew, and silently lose its other options. */
-    private static void refuseRepeatedOptions(ParseResult parsed) {
-        Set<String> seen = new HashSet<>();
-        for (OptionSpec option : parsed.matchedOptions()) {
-            if (!option.isMultiValue() && !seen.add(option.longestName())) {
-                throw new CommandLine.ParameterException(
-                        parsed.commandSpec().commandLine(),
-                        "option '" + option.longestName() + "' should be specified only once");
-            }
-        }
-    }
-
-    private static ParseResult last(ParseResult parsed) {
-        return parsed.hasSubcommand() ? last(parsed.subcommand()) : parsed;
-    }
-
-    private static String name(CommandSpec command) {
-        return command.qualifiedName();
+    private static String oneLine(@Nullable String text) {
+        return String.valueOf(text).replaceAll("[" + Logs.CONTROLS + "]+", " ");
     }
 }

@@ -1,55 +1,46 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.ValidationErrors;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp completion}: prints a script with which a shell completes commands and options. */
+/** {@code rafthttp completion}: prints a shell completion script. */
 @Command(
         name = "completion",
-        description = "Prints a script with which the shell completes the commands and options of rafthttp.",
-        exitCodeList = {"0:the script was printed", Commands.EXIT_2})
+        description = "Print a shell completion script.",
+        exitCodeList = {"0:Success", Commands.EXIT_2})
 @Examples("""
-        # For this shell; in ~/.bashrc or ~/.zshrc for all.
+        # For the current shell. Add it to ~/.bashrc or ~/.zshrc for all.
         source <(rafthttp completion bash)
         """)
 public final class CompletionCommand implements Callable<Integer> {
-    private static final String EXPECTED = "bash or zsh";
-
-    private final ValidationErrors errors;
     private final PrintStream out;
-    private final List<?> others;
+    private final Supplier<List<?>> commands;
 
-    @Parameters(paramLabel = "SHELL", arity = "0..1", description = EXPECTED)
-    private @Nullable String shell;
+    @Parameters(paramLabel = "SHELL", description = "bash or zsh.")
+    private String shell = "";
 
-    /** @param others all other commands */
-    public CompletionCommand(ValidationErrors errors, PrintStream out, List<?> others) {
-        this.errors = errors;
+    /** @param commands creates all commands */
+    public CompletionCommand(PrintStream out, Supplier<List<?>> commands) {
         this.out = out;
-        this.others = others;
+        this.commands = commands;
     }
 
     @Override
     public Integer call() {
-        if (shell == null) {
-            errors.missing("SHELL", EXPECTED);
-        } else if (!shell.equals("bash") && !shell.equals("zsh")) {
-            errors.add("SHELL", shell, EXPECTED);
+        if (!shell.equals("bash") && !shell.equals("zsh")) {
+            throw OptionException.invalid("SHELL", shell, "bash or zsh");
         }
-        errors.throwIfAny();
-        CommandLine all = Commands.tree(others, List.of())
-                .addSubcommand("completion", CommandSpec.create())
+        CommandLine all = Commands.tree(commands.get(), List.of())
                 .addSubcommand("version", CommandSpec.create())
                 .addSubcommand(new CommandLine.HelpCommand());
-        // The script finds out itself which of the two shells reads it.
+        // The script detects which of the two shells reads it.
         out.print(AutoComplete.bash(all.getCommandName(), all));
         return 0;
     }

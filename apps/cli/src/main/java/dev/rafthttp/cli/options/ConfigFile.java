@@ -1,12 +1,12 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.ValidationErrors;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,141 +21,102 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
- * The YAML file of {@code --config-file}: options without their dashes, each with a value or a list of values.
- * Immutable.
+ * The YAML file of {@code --config-file}: options without their dashes, each with a value or a list of values. Values
+ * stay text, because YAML's types would change some: 1.10 would become 1.1, and 010 would become 8.
  */
 final class ConfigFile {
-    /** No file. */
-    static final ConfigFile NONE = new ConfigFile("", Map.of(), Map.of());
-
     static final String OPTION = "--config-file";
 
     private final String name;
-    private final Map<String, String> values;
+    private final Map<String, String> values = new HashMap<>();
+    private final Map<String, Node> keys = new LinkedHashMap<>();
 
-    /** The line of each key, also of a key without a value. */
-    private final Map<String, Integer> lines;
-
-    private ConfigFile(String name, Map<String, String> values, Map<String, Integer> lines) {
+    private ConfigFile(String name) {
         this.name = name;
-        this.values = values;
-        this.lines = lines;
     }
 
-    /**
-     * Reads the file that the command line or the environment names; {@link #NONE} if they name none.
-     *
-     * @param errors gets what is wrong with it
-     */
-    static ConfigFile ofCommandLine(String[] args, Map<String, String> environment, ValidationErrors errors) {
-        String name = Settings.value(environment, OPTION.substring(2));
-        for (int i = 0; i < args.length; i++) {
-            if (args[i].startsWith(OPTION + "=")) {
-                name = args[i].substring(OPTION.length() + 1);
-            } else if (args[i].equals(OPTION) && i + 1 < args.length) {
-                name = args[i + 1];
+    /** Reads the file that the command line or the environment names. Without one, the result is empty. */
+    static ConfigFile find(List<String> words, Map<String, String> environment) {
+        String name = Settings.variable(environment, OPTION.substring("--".length()));
+        for (int i = 0; i < words.size(); i++) {
+            if (words.get(i).startsWith(OPTION + "=")) {
+                name = words.get(i).substring(OPTION.length() + 1);
+            } else if (words.get(i).equals(OPTION) && i + 1 < words.size()) {
+                name = words.get(i + 1);
             }
         }
-        return name == null ? NONE : read(name, errors);
+        return name == null ? new ConfigFile("") : read(name);
     }
 
-    /**
-     * Reads a file. Its values are text, as written there, because a type would change some: 1.10 would become 1.1, and
-     * 010 would become 8.
-     *
-     * @param errors gets what is wrong with it. If it is not YAML, the result is {@link #NONE}.
-     */
-    static ConfigFile read(String name, ValidationErrors errors) {
-        try (Reader reader = Files.newBufferedReader(Path.of(name))) {
-            return parse(name, reader, errors);
-        } catch (IOException | InvalidPathException e) {
-            errors.add(OPTION, name, "a file that can be read, not " + e);
-            return NONE;
+    private static ConfigFile read(String name) {
+        try {
+            // Opening a FIFO would block until it has a writer.
+            if (!Files.readAttributes(Path.of(name), BasicFileAttributes.class).isRegularFile()) {
+                throw OptionException.because(OPTION, name, "not a regular file");
+            }
+            try (Reader reader = Files.newBufferedReader(Path.of(name))) {
+                return parse(name, reader);
+            }
+        } catch (IOException e) {
+            throw OptionException.because(OPTION, name, Converters.reason(e));
+        } catch (InvalidPathException e) {
+            throw OptionException.because(OPTION, name, e.getReason());
         }
     }
 
-    /** Reads what a file holds; its name is for the errors. */
-    static ConfigFile parse(String name, Reader reader, ValidationErrors errors) {
+    /** @throws OptionException if the content is not a YAML map of values and lists */
+    static ConfigFile parse(String name, Reader reader) {
+        ConfigFile file = new ConfigFile(name);
         Node content;
         try {
             content = new Yaml().compose(reader);
         } catch (MarkedYAMLException e) {
+            // Its message would quote the line, which may hold a secret.
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
-            errors.add(OPTION, name, "a YAML file, not one with a line " + line + " where " + e.getProblem());
-            return NONE;
+            throw OptionException.because(OPTION, name, "line " + line + ": invalid YAML: " + e.getProblem());
         } catch (YAMLException e) {
-            errors.add(
-                    OPTION,
-                    name,
-                    "a YAML file, not one where "
-                            + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
-            return NONE;
+            throw OptionException.because(OPTION, name, "invalid YAML: " + e.getMessage());
         }
-        if (content == null) {
-            return NONE;
+        if (content instanceof MappingNode map) {
+            map.getValue().forEach(entry -> file.add(entry.getKeyNode(), entry.getValueNode()));
+        } else if (content != null) {
+            throw file.error(content, "expected \"option: value\"");
         }
-        if (!(content instanceof MappingNode map)) {
-            errors.add(OPTION, name, "a YAML file of \"option: value\" lines");
-            return NONE;
-        }
-        ConfigFile file = new ConfigFile(name, new LinkedHashMap<>(), new LinkedHashMap<>());
-        map.getValue().forEach(each -> file.take(each.getKeyNode(), each.getValueNode(), errors));
         return file;
     }
 
-    private void take(Node keyNode, Node valueNode, ValidationErrors errors) {
+    private void add(Node keyNode, Node valueNode) {
         if (!(keyNode instanceof ScalarNode scalar)) {
-            errors.add(OPTION, name, "options as keys, but line " + line(keyNode) + " has a list or a map as a key");
-            return;
+            throw error(keyNode, "expected the name of an option");
         }
         String key = scalar.getValue();
-        Integer before = lines.putIfAbsent(key, line(keyNode));
-        if (before != null) {
-            errors.add(
-                    OPTION,
-                    name,
-                    "each key once, but line " + line(keyNode) + " has " + key + " again, after line " + before);
-            return;
+        if (keys.putIfAbsent(key, keyNode) != null) {
+            throw error(keyNode, "duplicate key " + key);
         }
-        List<Node> parts = valueNode instanceof SequenceNode list ? list.getValue() : List.of(valueNode);
-        List<String> texts = new ArrayList<>();
-        for (Node part : parts) {
+        for (Node part : valueNode instanceof SequenceNode list ? list.getValue() : List.of(valueNode)) {
             if (!(part instanceof ScalarNode value)) {
-                errors.add(
-                        OPTION,
-                        name,
-                        "a value or a list of values for " + key + ", but line " + line(part) + " has a "
-                                + (part instanceof MappingNode ? "map" : "list")
-                                + (valueNode instanceof SequenceNode ? " in the list" : ""));
-                return;
+                throw error(part, "expected a value or a list of values for " + key);
             }
             if (!value.isPlain() || !value.getValue().isEmpty()) {
-                texts.add(value.getValue());
+                values.merge(key, value.getValue(), (first, next) -> first + "," + next);
             }
         }
-        if (!texts.isEmpty()) {
-            values.put(key, String.join(",", texts));
-        }
-    }
-
-    private static int line(Node node) {
-        return node.getStartMark().getLine() + 1;
     }
 
     @Nullable String value(String key) {
         return values.get(key);
     }
 
-    /** Adds the keys that are not options to the errors. */
-    void check(Set<String> known, ValidationErrors errors) {
-        lines.forEach((key, line) -> {
+    /** @throws OptionException if the file has any other key */
+    void checkKeys(Set<String> known) {
+        keys.forEach((key, node) -> {
             if (!known.contains(key)) {
-                errors.add(
-                        OPTION,
-                        name,
-                        "keys that are options of this command, which " + key + " in line " + line + " is not"
-                                + Spelling.suggestion(key, "", known));
+                throw error(node, OptionException.redact(key) + " is not an option of this command");
             }
         });
+    }
+
+    private OptionException error(Node node, String reason) {
+        return OptionException.because(OPTION, name, "line " + (node.getStartMark().getLine() + 1) + ": " + reason);
     }
 }

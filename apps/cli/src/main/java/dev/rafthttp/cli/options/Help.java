@@ -1,101 +1,93 @@
 package dev.rafthttp.cli.options;
 
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.Map;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The two helps of a command: {@code --help} has what everybody needs, and {@code --help-all} everything. */
-final class Help {
-    static final String ALL = "--help-all";
-
-    /** Wide enough for most URLs. */
+/** Formats the help of a command. picocli's own layout would break URLs across lines. */
+public final class Help {
     private static final int WIDTH = 100;
 
-    private static final String SETTINGS =
-            "Each option is also an environment variable (of --config-file: RAFTHTTP_CONFIG_FILE) and a key of the file that"
-                    + " --config-file names (config-file). The command line wins over the environment, and the environment"
-                    + " over the file. An empty variable counts as not set.";
-
-    /** What nearly all commands have, and nobody needs at first. */
-    private static final Set<String> COMMON =
-            Set.of(LogOptions.FORMAT, LogOptions.LEVEL, ConfigFile.OPTION, "--version", ALL);
+    private static final String SOURCES = "Each option can also be set by an environment variable (--config-file is"
+            + " RAFTHTTP_CONFIG_FILE) or by a key in the configuration file. The command line overrides the"
+            + " environment, which overrides the file.";
 
     private Help() {}
 
-    /** Gives a command the options that ask for help, and the layout of its help. */
-    static void addTo(CommandSpec command) {
-        command.addOption(OptionSpec.builder("-h", "--help", ALL)
-                .usageHelp(true)
-                .description("print the most needed options or all, and nothing else")
-                .build());
-        command.usageMessage()
-                .width(WIDTH)
-                .abbreviateSynopsis(true)
-                .footerHeading("%n")
-                .footer(SETTINGS)
-                .exitCodeListHeading("%nExit status:%n")
-                .parameterListHeading("%nArguments:%n")
-                .optionListHeading("%nOptions:%n")
-                .commandListHeading("%nCommands:%n")
-                .sortOptions(false);
+    /** The help of a command, or of a group of commands. */
+    static String of(CommandSpec command) {
+        StringBuilder text = new StringBuilder(wrap(String.join(" ", command.usageMessage().description()), 0));
+        text.append("\nUsage: ").append(command.qualifiedName());
+        if (!command.subcommands().isEmpty()) {
+            text.append(" COMMAND [OPTION]...\n\nCommands:\n");
+            command.subcommands().forEach((name, each) -> text.append("  %-12s %s\n".formatted(name, summary(each))));
+            return text + "\nRun '" + command.qualifiedName() + " COMMAND --help' for examples and options.\n";
+        }
+        text.append(" [OPTION]...");
+        command.positionalParameters().forEach(argument -> text.append(' ').append(synopsis(argument)));
+        Examples examples = command.userObject().getClass().getAnnotation(Examples.class);
+        text.append(examples == null ? "\n" : "\n\nExamples:\n" + examples.value().indent(2));
+        sections(command).forEach((heading, arguments) -> {
+            text.append('\n').append(heading).append(":\n");
+            arguments.forEach(each -> text.append("  " + synopsis(each) + "\n" + wrap(description(each), 6)));
+        });
+        text.append("\nExit status:\n");
+        command.usageMessage().exitCodeList().forEach((code, meaning) -> text.append(wrap(code + " " + meaning, 2)));
+        return text + "\n" + wrap(SOURCES, 0);
     }
 
-    /** The help of a command or of a group. */
-    static String of(CommandLine command, boolean isAll) {
-        CommandSpec spec = command.getCommandSpec();
-        CommandLine.Help help =
-                new CommandLine.Help(spec, CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
-        String examples = examples(spec);
-        String top = help.description()
-                + (examples.isEmpty() ? "" : "\nExamples:\n" + examples.indent(2))
-                + "\nUsage: " + help.synopsis("Usage: ".length());
-        if (!spec.subcommands().isEmpty()) {
-            return top + help.commandListHeading() + help.commandList() + "\n" + spec.qualifiedName()
-                    + " COMMAND --help explains one of them.\n";
-        }
-        top += help.parameterListHeading() + help.parameterList();
-        if (isAll) {
-            return top
-                    + help.optionListHeading()
-                    + help.optionList()
-                    + help.exitCodeListHeading()
-                    + help.exitCodeList()
-                    + help.footerHeading()
-                    + help.footer();
-        }
-        List<OptionSpec> needed = needed(spec, examples);
-        CommandLine.Help.Layout layout = help.createDefaultLayout(needed, List.of(), help.colorScheme());
-        layout.addOptions(needed, help.parameterLabelRenderer());
-        return top + (needed.isEmpty() ? "" : help.optionListHeading() + layout) + "\n" + spec.qualifiedName() + " "
-                + ALL + " lists all " + spec.options().size() + " options, and the exit statuses.\n";
+    /** The arguments and options of a command, by heading. Those without a {@link Section} come first. */
+    public static Map<String, List<ArgSpec>> sections(CommandSpec command) {
+        List<ArgSpec> rest = new ArrayList<>(command.positionalParameters());
+        rest.addAll(command.options());
+        Map<String, List<ArgSpec>> sections = new LinkedHashMap<>();
+        sections.put("Options", rest);
+        addSections(command, sections, rest);
+        return sections;
     }
 
-    /** Those of a group are those of its commands. */
-    private static String examples(CommandSpec command) {
-        Examples own = command.userObject() == null
-                ? null
-                : command.userObject().getClass().getAnnotation(Examples.class);
-        return own != null
-                ? own.value()
-                : command.subcommands().values().stream()
-                        .map(each -> examples(each.getCommandSpec()))
-                        .collect(Collectors.joining());
+    private static void addSections(CommandSpec parent, Map<String, List<ArgSpec>> sections, List<ArgSpec> rest) {
+        for (CommandSpec mixin : parent.mixins().values()) {
+            Section section = mixin.userObject().getClass().getAnnotation(Section.class);
+            if (section == null) {
+                addSections(mixin, sections, rest);
+            } else {
+                sections.computeIfAbsent(section.value(), any -> new ArrayList<>()).addAll(mixin.options());
+                rest.removeAll(mixin.options());
+            }
+        }
     }
 
-    private static List<OptionSpec> needed(CommandSpec command, String examples) {
-        if (command.argGroups().isEmpty()) {
-            return command.options().stream()
-                    .filter(option -> !COMMON.contains(option.longestName()))
-                    .toList();
+    /** How an argument or option is written, such as {@code --name NAME}. */
+    public static String synopsis(ArgSpec argument) {
+        if (argument instanceof OptionSpec option) {
+            return option.longestName() + (option.typeInfo().isBoolean() ? "" : " " + option.paramLabel());
         }
-        return Stream.of(examples.split("\\s+"))
-                .distinct()
-                .filter(command.optionsMap()::containsKey)
-                .map(command.optionsMap()::get)
-                .toList();
+        String label = argument.paramLabel();
+        return (argument.arity().min() == 0 ? "[" + label + "]" : label) + (argument.isMultiValue() ? "..." : "");
+    }
+
+    /** The description, followed by the default value if one is declared. */
+    public static String description(ArgSpec argument) {
+        String byDefault = argument.defaultValue();
+        return String.join(" ", argument.description()) + (byDefault == null ? "" : " Default: " + byDefault + ".");
+    }
+
+    /** The first sentence of a command's description. */
+    private static String summary(CommandLine command) {
+        return String.join(" ", command.getCommandSpec().usageMessage().description())
+                .replaceFirst("\\. .*", ".");
+    }
+
+    /** Breaks lines only at spaces. */
+    private static String wrap(String paragraph, int indent) {
+        return paragraph
+                .replaceAll("(.{1,%d}|\\S+)(?: |$)".formatted(WIDTH - indent), "$1\n")
+                .indent(indent);
     }
 }

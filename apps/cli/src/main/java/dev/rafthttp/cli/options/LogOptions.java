@@ -1,40 +1,33 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.ValidationErrors;
-import java.util.List;
-import java.util.Locale;
+import ch.qos.logback.classic.Level;
 import picocli.CommandLine.Option;
 
-/** The options that say how a command logs. */
+/** The options for logging. */
+@Section("Logging")
 public final class LogOptions {
-    static final String FORMAT = "--log-format";
-    static final String LEVEL = "--log-level";
-
-    private static final List<String> FORMATS = List.of("text", "json");
-    private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
-
     @Option(
-            names = FORMAT,
-            paramLabel = "FORMAT",
-            defaultValue = "text",
-            description = "format of the log on standard error: text or json (default text)")
-    private String format;
-
-    @Option(
-            names = LEVEL,
+            names = "--log-level",
             paramLabel = "LEVEL",
             defaultValue = "info",
-            description = "lowest level that is logged: error, warn, info, debug or trace (default info)")
-    private String level;
+            description = "Only log messages of this severity or above: trace, debug, info, warn or error.")
+    private Logs.Threshold level = Logs.Threshold.INFO;
 
-    /** Adds what is wrong to the errors. */
-    public Logs check(ValidationErrors errors) {
-        if (!FORMATS.contains(format)) {
-            errors.add(FORMAT, format, "text or json");
-        }
-        if (!LEVELS.contains(level.toLowerCase(Locale.ROOT))) {
-            errors.add(LEVEL, level, "one of " + String.join(", ", LEVELS));
-        }
-        return new Logs(format.equals("json"), level);
+    @Option(
+            names = "--log-format",
+            paramLabel = "FORMAT",
+            defaultValue = "text",
+            description = "Format of the log on standard error: text or json.")
+    private Logs.Format format = Logs.Format.TEXT;
+
+    /** Configures the log of the process. */
+    public void apply() {
+        Logs.configure(format, Level.toLevel(level.name()));
+    }
+
+    /** The same, but logs nothing unless the level is debug or trace. */
+    public void applyIfVerbose() {
+        boolean isVerbose = level == Logs.Threshold.DEBUG || level == Logs.Threshold.TRACE;
+        Logs.configure(format, isVerbose ? Level.toLevel(level.name()) : Level.OFF);
     }
 }

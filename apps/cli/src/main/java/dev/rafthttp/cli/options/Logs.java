@@ -1,123 +1,101 @@
 package dev.rafthttp.cli.options;
 
+import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.JsonEncoder;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.LoggingEvent;
-import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.classic.util.DefaultJoranConfigurator;
 import ch.qos.logback.core.Appender;
-import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.metrics.DroppedLogLines;
-import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.internal.util.LogText;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * How to log: to standard error, since standard output is the command's own.
- *
- * @param json one JSON object per line, from logback's own encoder, instead of text
- * @param level the level of this project's log. Jetty logs at warn, unless this is error or trace
- */
-public record Logs(boolean json, String level) {
+/** Configures the log of the process. It goes to standard error, because standard output is the command's own. */
+public final class Logs {
+    /** Control characters, and those that break a line or change its direction, for a character class. */
+    static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
+
     /** A message is one line, without control characters in anything that it quotes. A stack trace keeps its lines. */
     private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20}"
-            + " %replace(%msg){'[" + LogText.CONTROLS + "]+', ' '}%n"
-            + "%replace(%ex){'[" + LogText.CONTROLS + "&&[^\\n\\t]]', ' '}";
+            + " %replace(%msg){'[" + CONTROLS + "]+', ' '}%n"
+            + "%replace(%ex){'[" + CONTROLS + "&&[^\\n\\t]]', ' '}";
 
-    /** A reader of standard error that works takes the whole queue in far less. */
-    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
+    private static final String ASYNC = "async";
 
-    private static final LogWriter STDERR = LogWriter.start(Logs::write, DroppedLogLines::increment);
+    /** Lines that may wait for standard error. Further ones are dropped, so that no thread blocks on the log. */
+    private static final int QUEUE_LINES = 4096;
 
-    static {
-        // The writer is a daemon, and a program that only has this module on its class path knows nothing of flush().
-        Runtime.getRuntime().addShutdownHook(new Thread(Logs::flush, "flush-log"));
+    /** A working reader of standard error takes the whole queue in far less. */
+    private static final int FLUSH_MILLIS = 2000;
+
+    /** The values of {@code --log-format}. */
+    enum Format {
+        TEXT,
+        JSON
     }
 
-    private static void write(byte[] line) {
-        System.err.write(line, 0, line.length);
-        System.err.flush();
+    /** The values of {@code --log-level}. */
+    enum Threshold {
+        TRACE,
+        DEBUG,
+        INFO,
+        WARN,
+        ERROR
     }
 
-    /** Waits for at most two seconds until all lines so far are written. Call before the process halts. */
-    public static void flush() {
-        STDERR.flush(FLUSH_TIMEOUT);
+    private Logs() {}
+
+    static void configure(Format format, Level level) {
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        AsyncAppender async = new AsyncAppender();
+        async.setContext(context);
+        async.setName(ASYNC);
+        async.setQueueSize(QUEUE_LINES);
+        async.setNeverBlock(true);
+        async.setMaxFlushTime(FLUSH_MILLIS);
+        async.addFilter(new JettyWarnings(System::nanoTime));
+        async.addAppender(stderr(context, format));
+        async.start();
+        use(context, async, level);
     }
 
-    /**
-     * Sets up the log of the process.
-     *
-     * @param names of members, which log lines contain from now on
-     */
-    public void apply(LogNames names) {
-        apply(names, List.of(), List.of());
+    /** Writes the waiting lines, for at most two seconds, and ends the log. Call before the process exits. */
+    public static void close() {
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        Appender<ILoggingEvent> async = context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(ASYNC);
+        if (async != null) {
+            async.stop();
+        }
     }
 
-    /**
-     * Sets up the log of the process. Some loggers then log only errors, unless the level is debug or trace: they would
-     * report every failure that the command causes on purpose.
-     *
-     * @param silent these loggers
-     * @param others loggers below them that log as usual
-     */
-    public void apply(LogNames names, List<String> silent, List<String> others) {
-        apply((LoggerContext) LoggerFactory.getILoggerFactory(), names, silent, others);
+    private static Appender<ILoggingEvent> stderr(LoggerContext context, Format format) {
+        ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
+        console.setContext(context);
+        console.setName("stderr");
+        console.setTarget("System.err");
+        console.setEncoder(encoder(context, format));
+        console.start();
+        return console;
     }
 
-    private void apply(LoggerContext context, LogNames names, List<String> silent, List<String> others) {
+    private static void use(LoggerContext context, Appender<ILoggingEvent> appender, Level level) {
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.detachAndStopAllAppenders();
-        Appender<ILoggingEvent> stderr = new NamingAppender(names, encoder(context));
-        stderr.setContext(context);
-        stderr.setName("stderr");
-
-        stderr.addFilter(new JettyWarnings(System::nanoTime));
-        stderr.start();
-        root.addAppender(stderr);
-        Level chosen = Level.toLevel(level);
-        root.setLevel(chosen);
-        context.getLogger("org.eclipse.jetty").setLevel(ofJetty(chosen));
-        Level ofSilent = chosen.isGreaterOrEqual(Level.INFO) ? Level.ERROR : chosen;
-        silent.forEach(name -> context.getLogger(name).setLevel(ofSilent));
-        others.forEach(name -> context.getLogger(name).setLevel(chosen));
-    }
-
-    /** The line with the names of members; the line itself if it has none. */
-    static ILoggingEvent named(ILoggingEvent line, LogNames names) {
-        String text = line.getFormattedMessage();
-        String named = text == null ? null : names.named(text);
-        if (named == null || named.equals(text)) {
-            return line;
-        }
-        LoggingEvent copy = new LoggingEvent();
-        copy.setLoggerContextRemoteView(line.getLoggerContextVO());
-        copy.setLoggerName(line.getLoggerName());
-        copy.setThreadName(line.getThreadName());
-        copy.setLevel(line.getLevel());
-        copy.setInstant(line.getInstant());
-        copy.setSequenceNumber(line.getSequenceNumber());
-        copy.setMDCPropertyMap(line.getMDCPropertyMap());
-        copy.setKeyValuePairs(line.getKeyValuePairs());
-        copy.setMessage(named);
-        if (line.getThrowableProxy() instanceof ThrowableProxy thrown) {
-            copy.setThrowableProxy(thrown);
-        }
-        return copy;
+        root.addAppender(appender);
+        root.setLevel(level);
+        context.getLogger("org.eclipse.jetty").setLevel(ofJetty(level));
     }
 
     /**
@@ -141,31 +119,15 @@ public record Logs(boolean json, String level) {
         public ExecutionStatus configure(LoggerContext context) {
             boolean hasOwnFile = super.configure(context) == ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
             if (!hasOwnFile) {
-                new Logs(false, "warn").apply(context, new LogNames(), List.of(), List.of());
+                use(context, stderr(context, Format.TEXT), Level.WARN);
             }
             return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
         }
     }
 
-    /** Adds the names of members to the lines that it writes. */
-    private static final class NamingAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
-        private final LogNames names;
-        private final Encoder<ILoggingEvent> encoder;
-
-        NamingAppender(LogNames names, Encoder<ILoggingEvent> encoder) {
-            this.names = names;
-            this.encoder = encoder;
-        }
-
-        @Override
-        protected void append(ILoggingEvent line) {
-            STDERR.add(encoder.encode(named(line, names)));
-        }
-    }
-
     /** Makes and starts the encoder that formats the lines. */
-    Encoder<ILoggingEvent> encoder(LoggerContext context) {
-        Encoder<ILoggingEvent> encoder = json ? objects() : text();
+    static Encoder<ILoggingEvent> encoder(LoggerContext context, Format format) {
+        Encoder<ILoggingEvent> encoder = format == Format.JSON ? objects() : text();
         encoder.setContext(context);
         encoder.start();
         return encoder;
@@ -183,6 +145,7 @@ public record Logs(boolean json, String level) {
     private static Encoder<ILoggingEvent> text() {
         PatternLayoutEncoder encoder = new PatternLayoutEncoder();
         encoder.setPattern(PATTERN);
+        encoder.setCharset(StandardCharsets.UTF_8);
         return encoder;
     }
 
@@ -205,8 +168,10 @@ public record Logs(boolean json, String level) {
      * or a second {@code Host}, and quotes it, so an unauthenticated client could fill the log. Any thread.
      */
     static final class JettyWarnings extends Filter<ILoggingEvent> {
+        private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
         private final LongSupplier nanoTime;
-        private final Map<String, LogLimiter> limiters = new ConcurrentHashMap<>();
+        private final Map<String, AtomicLong> nextNanos = new ConcurrentHashMap<>();
 
         JettyWarnings(LongSupplier nanoTime) {
             this.nanoTime = nanoTime;
@@ -215,12 +180,15 @@ public record Logs(boolean json, String level) {
         @Override
         public FilterReply decide(ILoggingEvent line) {
             String logger = line.getLoggerName();
-            boolean isSuppressed = line.getLevel().equals(Level.WARN)
-                    && logger.startsWith("org.eclipse.jetty.")
-                    && limiters.computeIfAbsent(logger, any -> new LogLimiter(nanoTime))
-                                    .acquire()
-                            < 0;
-            return isSuppressed ? FilterReply.DENY : FilterReply.NEUTRAL;
+            if (!line.getLevel().equals(Level.WARN) || !logger.startsWith("org.eclipse.jetty.")) {
+                return FilterReply.NEUTRAL;
+            }
+            AtomicLong next = nextNanos.computeIfAbsent(logger, any -> new AtomicLong(nanoTime.getAsLong()));
+            long due = next.get();
+            long now = nanoTime.getAsLong();
+            return now - due >= 0 && next.compareAndSet(due, now + INTERVAL_NANOS)
+                    ? FilterReply.NEUTRAL
+                    : FilterReply.DENY;
         }
     }
 }

@@ -1,379 +1,208 @@
 package dev.rafthttp.cli.options;
 
+import static dev.rafthttp.cli.options.OptionException.excludes;
+import static dev.rafthttp.cli.options.OptionException.requires;
+
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.internal.tls.TlsFile;
-import dev.rafthttp.internal.tls.TlsMaterial;
-import dev.rafthttp.internal.tls.TlsValidationError;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsProtocol;
+import dev.rafthttp.tls.TlsFileException;
 import dev.rafthttp.tls.TlsVersion;
+import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options for TLS between members. They are those of etcd. */
+/** The options for TLS between members, named as in etcd. */
+@Section("Peer TLS")
 public final class PeerTlsOptions {
-    static final String CERT_FILE = "--peer-cert-file";
-    static final String KEY_FILE = "--peer-key-file";
-    static final String TRUSTED_CA_FILE = "--peer-trusted-ca-file";
-    static final String CLIENT_CERT_AUTH = "--peer-client-cert-auth";
-    static final String ALLOWED_CN = "--peer-cert-allowed-cn";
-    static final String ALLOWED_HOSTNAME = "--peer-cert-allowed-hostname";
-    static final String CRL_FILE = "--peer-crl-file";
-    static final String MEMBER_NAME = "--peer-cert-member-name";
-    static final String MIN_VERSION = "--peer-tls-min-version";
-    static final String MAX_VERSION = "--peer-tls-max-version";
-    static final String CIPHER_SUITES = "--peer-cipher-suites";
-    static final String RENEWAL = "--peer-tls-renewal";
+    public static final String CERT_FILE = "--peer-cert-file";
+    public static final String TRUSTED_CA_FILE = "--peer-trusted-ca-file";
 
-    /** Instead of names: every certificate speaks for every member. */
-    private static final String ANY = "any";
+    private static final String KEY_FILE = "--peer-key-file";
+    private static final String CLIENT_CERT_AUTH = "--peer-client-cert-auth";
+    private static final String ALLOWED_CN = "--peer-cert-allowed-cn";
+    private static final String ALLOWED_HOSTNAME = "--peer-cert-allowed-hostname";
+    private static final String MEMBER_NAME = "--peer-cert-member-name";
+    private static final String CRL_FILE = "--peer-crl-file";
 
-    @Option(
-            names = CERT_FILE,
-            paramLabel = "FILE",
-            description = "this member's certificate, PEM, which it shows to peers (default: no TLS)")
-    public @Nullable String certFile;
+    @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to this member's TLS certificate, in PEM.")
+    private @Nullable Path certFile;
 
-    @Option(names = KEY_FILE, paramLabel = "FILE", description = "the certificate's private key, PEM, not encrypted")
-    public @Nullable String keyFile;
+    @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to its unencrypted private key, in PEM.")
+    private @Nullable Path keyFile;
 
     @Option(
             names = TRUSTED_CA_FILE,
             paramLabel = "FILE",
-            description =
-                    "the CA that must have issued the peers' certificates, PEM (default: the CAs that Java trusts)")
-    public @Nullable String trustedCaFile;
+            description = "Path to the CAs that issue peer certificates, in PEM. Default: the JVM's trust store.")
+    private @Nullable Path trustedCaFile;
 
     @Option(
             names = CLIENT_CERT_AUTH,
-            paramLabel = "true|false",
             arity = "0..1",
             fallbackValue = "true",
-            description = "a peer that dials must also have a certificate of that CA (default false)")
-    public @Nullable String clientCertAuth;
+            description = "Require a client certificate from the trusted CA on incoming peer connections.")
+    private boolean clientCertAuth;
 
     @Option(
             names = ALLOWED_CN,
-            paramLabel = "CN,…",
-            description = "with " + CLIENT_CERT_AUTH
-                    + ", a peer's certificate must have one of these CNs (default: any of that CA)")
-    public @Nullable String allowedCn;
+            paramLabel = "CN,...",
+            split = "\\s*,\\s*",
+            description = "Common names that a peer certificate may have. Default: any.")
+    private @Nullable List<String> allowedCns;
 
     @Option(
             names = ALLOWED_HOSTNAME,
-            paramLabel = "HOST,…",
-            description = "instead of " + ALLOWED_CN
-                    + ", a peer's certificate must name one of these hosts or IP addresses as a SAN")
-    public @Nullable String allowedHostname;
-
-    @Option(
-            names = CRL_FILE,
-            paramLabel = "FILE",
-            description = "the certificates that those CAs have revoked: CRLs, PEM or DER (default: none)")
-    public @Nullable String crlFile;
+            paramLabel = "HOST,...",
+            split = "\\s*,\\s*",
+            description = "Hosts or IP addresses, of which a peer certificate must have one as a SAN. Default: any.")
+    private @Nullable List<String> allowedHostnames;
 
     @Option(
             names = MEMBER_NAME,
-            paramLabel = "NAME,…",
-            description = "with " + CLIENT_CERT_AUTH
-                    + ", the name that a member's certificate must have: a host, CN=… or a URI, with {name},"
-                    + " {id} or {host} in it; any: a certificate speaks for every member (default {host},"
-                    + " the host in the member's URL)")
-    public @Nullable String memberName;
+            paramLabel = "TEMPLATE,...",
+            split = "\\s*,\\s*",
+            description = "Name that binds a certificate to a member: a host, a URI or CN=..., containing {name},"
+                    + " {id} or {host}. 'any' lets every certificate act as every member. Default: {host}.")
+    private @Nullable List<String> memberNames;
+
+    @Option(names = CRL_FILE, paramLabel = "FILE", description = "Path to certificate revocation lists, in PEM or DER.")
+    private @Nullable Path crlFile;
 
     @Option(
-            names = MIN_VERSION,
+            names = "--peer-tls-min-version",
             paramLabel = "VERSION",
-            description = "the oldest version of TLS to speak, TLS1.2 or TLS1.3 (default TLS1.2)")
-    public @Nullable String minVersion;
+            defaultValue = "TLS1.2",
+            description = "Minimum TLS version: TLS1.2 or TLS1.3.")
+    private TlsVersion minVersion = TlsVersion.TLS_1_2;
 
-    @Option(
-            names = MAX_VERSION,
-            paramLabel = "VERSION",
-            description = "the newest version of TLS to speak, TLS1.2 or TLS1.3 (default TLS1.3)")
-    public @Nullable String maxVersion;
-
-    @Option(
-            names = CIPHER_SUITES,
-            paramLabel = "SUITE,…",
-            description = "the cipher suites of TLS1.2, the preferred one first; TLS1.3 has its own (default: all that"
-                    + " are safe)")
-    public @Nullable String cipherSuites;
-
-    @Option(
-            names = RENEWAL,
-            paramLabel = "TIME",
-            description =
-                    "when certificates, CAs or CRLs have changed, streams to peers are opened again within this time"
-                            + " (default 1m)")
-    public @Nullable String renewal;
+    /** Whether none of these URLs is https. */
+    public static boolean arePlain(List<URI> urls) {
+        return urls.stream().noneMatch(url -> url.getScheme().equals("https"));
+    }
 
     /**
-     * Reads the files, and checks that these options agree with each other and with the URLs. Adds what is wrong to the
-     * errors.
+     * Checks the options against each other and against the URLs, and reads the files.
      *
-     * @param listeners the URLs to listen at, by the option that gives them. Either all of them are https, or none
-     * @param dialsHttps whether a URL that is dialled is https
-     * @param names the names that people give to a member; asked whenever a certificate is compared
-     * @return empty if TLS is not used, or something is wrong
+     * @param listeners the URLs to listen on, by option. If none is https, TLS is only used to dial
+     * @param dialed the URLs of peers
+     * @param names the name of a member, for {@code {name}}
+     * @return empty if no option asks for TLS
      */
-    public Optional<PeerTls> check(
-            Map<String, List<URI>> listeners,
-            boolean dialsHttps,
-            Function<MemberId, String> names,
-            ValidationErrors errors) {
-        Optional<Boolean> auth = Values.bool(CLIENT_CERT_AUTH, clientCertAuth, errors);
-        boolean asksPeers = auth.orElse(false);
-        boolean mayAskPeers = asksPeers || auth.isEmpty() && clientCertAuth != null;
-        AllowedPeers allowed = allowed(mayAskPeers, errors);
-        MemberBinding binding = binding(mayAskPeers, names, errors);
-        Duration within = renewal(errors);
-        Optional<String> reason = reason(asksPeers);
-        boolean isPlain = isOnlyForDialling(listeners, dialsHttps, asksPeers);
-        String expected = reason.isEmpty()
-                ? "http, or else " + CERT_FILE + " and " + KEY_FILE
-                : "https, since there is " + (asksPeers && areAllPlain(listeners) ? CLIENT_CERT_AUTH : CERT_FILE);
-        if (!isPlain) {
-            listeners.forEach((option, urls) -> checkSchemes(option, urls, reason.isPresent(), expected, errors));
-        }
-        if (reason.isEmpty()) {
+    public Optional<PeerTls> settings(
+            Map<String, List<URI>> listeners, List<URI> dialed, Function<MemberId, String> names) {
+        checkDependencies();
+        checkListeners(listeners, dialed);
+        if (certFile == null && trustedCaFile == null && crlFile == null && minVersion == TlsVersion.TLS_1_2) {
             return Optional.empty();
         }
-        boolean hasNone = isPlain && certFile == null && keyFile == null;
-        Optional<Path> certificate = hasNone
-                ? Optional.of(PeerTls.NO_FILE)
-                : required(CERT_FILE, certFile, TlsFile.CERTIFICATE, reason.get(), errors);
-        Optional<Path> key =
-                hasNone ? Optional.of(PeerTls.NO_FILE) : required(KEY_FILE, keyFile, TlsFile.KEY, reason.get(), errors);
-        Optional<Path> trusted = asksPeers
-                ? required(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, CLIENT_CERT_AUTH, errors)
-                : path(TRUSTED_CA_FILE, trustedCaFile, TlsFile.TRUSTED_CA, errors);
-        Optional<Path> revoked = path(CRL_FILE, crlFile, TlsFile.CRL, errors);
-        TlsProtocol protocol = new ProtocolOptions(MIN_VERSION, MAX_VERSION, CIPHER_SUITES)
-                .read(minVersion, maxVersion, cipherSuites, errors);
-        if (certificate.isEmpty() || key.isEmpty()) {
-            return Optional.empty();
+        PeerTls tls = restrict(files(), names).withMinVersion(minVersion);
+        if (crlFile != null) {
+            tls = tls.refusingRevoked(crlFile);
         }
-        boolean asks = asksPeers && trusted.isPresent();
-        PeerTls tls = new PeerTls(
-                certificate.get(),
-                key.get(),
-                trusted,
-                asks,
-                asks ? allowed : AllowedPeers.ANY,
-                revoked,
-                binding,
-                protocol,
-                within);
-        TlsMaterial.errorsIn(tls).forEach(error -> add(error, errors));
+        checkFiles(tls);
         return Optional.of(tls);
     }
 
-    /**
-     * Whether the listeners may stay plain. Not if they are to check certificates, and not if this member's certificate would be used
-     * nowhere: then the user has most probably forgotten an https.
-     */
-    private boolean isOnlyForDialling(Map<String, List<URI>> listeners, boolean dialsHttps, boolean asksPeers) {
-        return areAllPlain(listeners) && !asksPeers && (dialsHttps || certFile == null);
+    private void checkDependencies() {
+        requires(CERT_FILE, certFile != null, KEY_FILE, keyFile != null);
+        requires(KEY_FILE, keyFile != null, CERT_FILE, certFile != null);
+        requires(CLIENT_CERT_AUTH, clientCertAuth, CERT_FILE, certFile != null);
+        requires(CLIENT_CERT_AUTH, clientCertAuth, TRUSTED_CA_FILE, trustedCaFile != null);
+        requires(ALLOWED_CN, allowedCns != null, CLIENT_CERT_AUTH, clientCertAuth);
+        requires(ALLOWED_HOSTNAME, allowedHostnames != null, CLIENT_CERT_AUTH, clientCertAuth);
+        requires(MEMBER_NAME, memberNames != null, CLIENT_CERT_AUTH, clientCertAuth);
+        excludes(ALLOWED_HOSTNAME, allowedHostnames != null, ALLOWED_CN, allowedCns != null);
     }
 
-    /** Whether none of these URLs is https. */
-    public static boolean areAllPlain(Map<String, List<URI>> urls) {
-        return urls.values().stream()
-                .flatMap(List::stream)
-                .noneMatch(url -> url.getScheme().equals("https"));
+    /** Listeners are all https or all plain. A certificate that is used nowhere most likely means a missing "s". */
+    private void checkListeners(Map<String, List<URI>> listeners, List<URI> dialed) {
+        boolean onlyDials =
+                !clientCertAuth && !arePlain(dialed) && listeners.values().stream().allMatch(PeerTlsOptions::arePlain);
+        boolean expectsHttps = certFile != null && !onlyDials;
+        String expected = expectsHttps
+                ? "https, because " + (clientCertAuth ? CLIENT_CERT_AUTH : CERT_FILE) + " is set"
+                : "http, or " + CERT_FILE + " and " + KEY_FILE;
+        listeners.forEach((option, urls) -> checkScheme(option, urls, expectsHttps ? "https" : "http", expected));
     }
 
-    /** Checks the next hops of a relay: all https if it listens with TLS, and none if it has no option of TLS. */
-    public void checkNextHops(Map<String, List<URI>> nextHops, boolean areListenersPlain, ValidationErrors errors) {
-        boolean hasTls = reason("true".equals(clientCertAuth)).isPresent();
-        if (!hasTls || !areListenersPlain) {
-            String expected = hasTls
-                    ? "https, since there is " + CERT_FILE
-                    : "http, or else " + TRUSTED_CA_FILE + " or " + CERT_FILE;
-            nextHops.forEach((option, urls) -> checkSchemes(option, urls, hasTls, expected, errors));
-        }
-    }
-
-    /** @return the default if the option is invalid */
-    private Duration renewal(ValidationErrors errors) {
-        if (renewal != null && certFile == null && trustedCaFile == null) {
-            errors.add(RENEWAL, renewal, "nothing, or else " + CERT_FILE);
-            return PeerTls.DEFAULT_RENEWAL;
-        }
-        return Values.duration(RENEWAL, renewal, errors).orElse(PeerTls.DEFAULT_RENEWAL);
-    }
-
-    /** The peers that the options allow. A list that is invalid counts as not given. */
-    private AllowedPeers allowed(boolean asksPeers, ValidationErrors errors) {
-        List<String> names =
-                list(ALLOWED_CN, allowedCn, "CNs, of 1 character or more each, with commas between", asksPeers, errors);
-        List<String> hosts = list(
-                ALLOWED_HOSTNAME,
-                allowedHostname,
-                "host names or IP addresses, with commas between",
-                asksPeers,
-                errors);
-        if (allowedCn != null && allowedHostname != null) {
-            errors.add(
-                    ALLOWED_HOSTNAME,
-                    allowedHostname,
-                    "nothing, since there is " + ALLOWED_CN + " \"" + allowedCn + "\"");
-            return AllowedPeers.ANY;
-        }
-        return new AllowedPeers(names, hosts);
-    }
-
-    /** @return the default if the option is invalid */
-    private MemberBinding binding(boolean asksPeers, Function<MemberId, String> names, ValidationErrors errors) {
-        String expected = "names with " + MemberBinding.PLACEHOLDERS + " in each, with commas between, or " + ANY;
-        List<String> templates = list(MEMBER_NAME, memberName, expected, asksPeers, errors);
-        if (templates.isEmpty()) {
-            return MemberBinding.BY_HOST;
-        }
-        if (templates.equals(List.of(ANY))) {
-            return MemberBinding.NONE;
-        }
-        try {
-            return MemberBinding.byName(templates, names);
-        } catch (IllegalArgumentException e) {
-            errors.add(MEMBER_NAME, String.valueOf(memberName), expected);
-            return MemberBinding.BY_HOST;
-        }
-    }
-
-    private static List<String> list(
-            String option, @Nullable String value, String expected, boolean asksPeers, ValidationErrors errors) {
-        if (value == null) {
-            return List.of();
-        }
-        if (!asksPeers) {
-            errors.add(option, value, "nothing, or else " + CLIENT_CERT_AUTH);
-            return List.of();
-        }
-        List<String> entries =
-                Stream.of(value.split(",", -1)).map(String::strip).toList();
-        if (entries.contains("")) {
-            errors.add(option, value, expected);
-            return List.of();
-        }
-        return entries;
-    }
-
-    /** The first option given that requires TLS; empty if there is none. */
-    private Optional<String> reason(boolean asksPeers) {
-        return Stream.of(
-                        certFile == null ? null : CERT_FILE,
-                        keyFile == null ? null : KEY_FILE,
-                        trustedCaFile == null ? null : TRUSTED_CA_FILE,
-                        crlFile == null ? null : CRL_FILE,
-                        minVersion == null ? null : MIN_VERSION,
-                        maxVersion == null ? null : MAX_VERSION,
-                        cipherSuites == null ? null : CIPHER_SUITES,
-                        asksPeers ? CLIENT_CERT_AUTH : null)
-                .flatMap(Stream::ofNullable)
-                .findFirst();
-    }
-
-    private static void checkSchemes(
-            String option, List<URI> urls, boolean tls, String expected, ValidationErrors errors) {
-        String scheme = tls ? "https" : "http";
-
+    /** Rejects the first of an option's URLs that has another scheme. */
+    public static void checkScheme(String option, List<URI> urls, String scheme, String expected) {
         for (URI url : urls) {
             if (!url.getScheme().equals(scheme)) {
-                errors.add(option, url.toString(), expected);
+                throw OptionException.invalid(option, url, expected);
             }
         }
     }
 
-    private static Optional<Path> required(
-            String option, @Nullable String value, TlsFile file, String since, ValidationErrors errors) {
-        if (value == null) {
-            errors.missing(option, file.expected() + ", since there is " + since);
+    private PeerTls files() {
+        Path cert = Objects.requireNonNullElse(certFile, PeerTls.NO_FILE);
+        Path key = Objects.requireNonNullElse(keyFile, PeerTls.NO_FILE);
+        if (trustedCaFile == null) {
+            return PeerTls.of(cert, key);
         }
-        return path(option, value, file, errors);
+        return clientCertAuth
+                ? PeerTls.mutual(cert, key, trustedCaFile)
+                : PeerTls.of(cert, key).withTrustedCa(trustedCaFile);
     }
 
-    private static Optional<Path> path(String option, @Nullable String value, TlsFile file, ValidationErrors errors) {
-        return Values.path(option, value, file.expected(), errors);
+    private PeerTls restrict(PeerTls tls, Function<MemberId, String> names) {
+        PeerTls restricted = tls;
+        if (allowedCns != null) {
+            restricted = tls.allowing(from(ALLOWED_CN, allowedCns, cns -> new AllowedPeers(cns, List.of())));
+        } else if (allowedHostnames != null) {
+            restricted =
+                    tls.allowing(from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
+        }
+        if (memberNames == null) {
+            return restricted;
+        }
+        return restricted.boundBy(
+                memberNames.equals(List.of("any"))
+                        ? MemberBinding.NONE
+                        : from(MEMBER_NAME, memberNames, templates -> MemberBinding.byName(templates, names)));
     }
 
-    private static void add(TlsValidationError error, ValidationErrors errors) {
-        String option = switch (error.file()) {
-            case CERTIFICATE -> CERT_FILE;
-            case KEY -> KEY_FILE;
-            case TRUSTED_CA -> TRUSTED_CA_FILE;
-            case CRL -> CRL_FILE;
-        };
-        errors.add(option, error.path().toString(), error.file().expected() + "; but the file " + error.problem());
+    private static <T> T from(String option, List<String> values, Function<List<String>, T> factory) {
+        // An option with only commas has no values, and must not mean that everything is allowed.
+        if (values.isEmpty()) {
+            throw OptionException.missing("a value of " + option, "one or more, separated by commas");
+        }
+        try {
+            return factory.apply(values);
+        } catch (IllegalArgumentException e) {
+            throw OptionException.rejected(option, e);
+        }
     }
 
-    /**
-     * The names of the three options that choose what TLS speaks. The peers' side and the node's side each have their own.
-     *
-     * @param minOption gives the oldest version
-     * @param maxOption gives the newest version
-     * @param suitesOption gives the cipher suites of TLS 1.2
-     */
-    public record ProtocolOptions(String minOption, String maxOption, String suitesOption) {
-        /**
-         * Reads their values, each null if it is not given. Adds what is wrong to the errors.
-         *
-         * @return all that is safe if an option is invalid
-         */
-        public TlsProtocol read(
-                @Nullable String minVersion,
-                @Nullable String maxVersion,
-                @Nullable String cipherSuites,
-                ValidationErrors errors) {
-            TlsVersion min = version(minOption, minVersion, TlsVersion.TLS_1_2, errors);
-            TlsVersion max = version(maxOption, maxVersion, TlsVersion.TLS_1_3, errors);
-            if (min.compareTo(max) > 0) {
-                errors.add(minOption, min.toString(), "a version that is not newer than " + maxOption + " " + max);
-                return TlsProtocol.ANY;
+    private void checkFiles(PeerTls tls) {
+        try {
+            JettyRaftTransport.Builder builder = TransportOptions.scratchBuilder();
+            if (tls.hasCertificate()) {
+                builder.tls(tls);
+            } else {
+                builder.dialTls(tls);
             }
-            List<String> suites = cipherSuites(cipherSuites, min, errors);
-            return new TlsProtocol(min, max, suites);
+        } catch (TlsFileException e) {
+            throw OptionException.rejected(optionOf(e.file()), e);
         }
+    }
 
-        private static TlsVersion version(
-                String option, @Nullable String text, TlsVersion otherwise, ValidationErrors errors) {
-            return Values.parse(option, text, TlsVersion::parse, "TLS1.2 or TLS1.3", errors)
-                    .orElse(otherwise);
+    private String optionOf(Path file) {
+        if (file.equals(certFile)) {
+            return CERT_FILE;
         }
-
-        private List<String> cipherSuites(@Nullable String cipherSuites, TlsVersion min, ValidationErrors errors) {
-            if (cipherSuites == null) {
-                return List.of();
-            }
-            if (min != TlsVersion.TLS_1_2) {
-                errors.add(suitesOption, cipherSuites, "nothing, since they are for TLS1.2, and there is " + minOption);
-                return List.of();
-            }
-            List<String> known = new ArrayList<>();
-            for (String suite : cipherSuites.split(",", -1)) {
-                if (TlsProtocol.isOfTls12(suite.strip())) {
-                    known.add(suite.strip());
-                } else {
-                    errors.add(
-                            suitesOption,
-                            suite.strip(),
-                            "a cipher suite of TLS1.2 that this JVM speaks, as in TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
-                }
-            }
-            return known;
+        if (file.equals(keyFile)) {
+            return KEY_FILE;
         }
+        return file.equals(trustedCaFile) ? TRUSTED_CA_FILE : CRL_FILE;
     }
 }

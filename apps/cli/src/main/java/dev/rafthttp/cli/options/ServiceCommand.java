@@ -1,53 +1,34 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.ValidationException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import picocli.CommandLine.Mixin;
 
-/** A command that runs until it is told to stop. */
+/** A command that runs until it is stopped. */
 public abstract class ServiceCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceCommand.class);
 
     private static final long POLL_MILLIS = 10;
 
-    private final ValidationErrors errors;
     private final CountDownLatch stop;
 
-    @Mixin
-    private LogOptions log;
-
-    /**
-     * @param errors the errors found so far
-     * @param stop ends the command when it is counted down
-     */
-    protected ServiceCommand(ValidationErrors errors, CountDownLatch stop) {
-        this.errors = errors;
+    /** @param stop ends the command when it is counted down */
+    protected ServiceCommand(CountDownLatch stop) {
         this.stop = stop;
     }
 
     /**
-     * Checks all options of the command.
+     * Configures the log, and creates the service from the options.
      *
-     * @param names gets the names that the options give to members
-     * @return makes the service according to the options, or throws a CannotRunException
-     * @throws ValidationException if there is any error
+     * @throws OptionException if they are invalid
      */
-    protected abstract Supplier<Service> check(ValidationErrors found, LogNames names);
+    protected abstract Service create();
 
     @Override
     public final Integer call() throws InterruptedException {
-        Logs logs = log.check(errors);
-        LogNames names = new LogNames();
-        Supplier<Service> checked = check(errors, names);
-        logs.apply(names);
-        Service service = checked.get();
+        Service service = create();
         Shutdown.allow(service.grace());
         try (service) {
             service.start();

@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IDefaultValueProvider;
@@ -13,72 +14,61 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Finds the value of an option that is not on the command line. For {@code --listen-node}, it is the value of the
- * environment variable {@code RAFTHTTP_LISTEN_NODE} or, if that is not set, of {@code listen-node} in the file. As with
- * etcd, an empty variable counts as not set.
+ * Provides the value of an option that is not on the command line. For {@code --listen-node}, that is the environment
+ * variable {@code RAFTHTTP_LISTEN_NODE}, or else {@code listen-node} in the configuration file. As in etcd, an empty
+ * variable counts as unset.
  */
 final class Settings implements IDefaultValueProvider {
     private static final String PREFIX = "RAFTHTTP_";
 
-    /**
-     * Variables that are known, but are not options: bin/rafthttp reads the first, and logback.xml of rafthttp-bench
-     * the second.
-     */
-    private static final Set<String> NO_OPTIONS = Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL");
+    /** The launcher reads the first, and the benchmark's logback.xml the second. */
+    private static final Set<String> OTHER_VARIABLES = Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL");
 
     private final Map<String, String> environment;
     private final ConfigFile file;
 
-    Settings(Map<String, String> environment, ConfigFile file) {
+    /** Reads the configuration file that the command line or the environment names. */
+    static Settings of(List<String> words, Map<String, String> environment) {
+        return new Settings(environment, ConfigFile.find(words, environment));
+    }
+
+    private Settings(Map<String, String> environment, ConfigFile file) {
         this.environment = environment;
         this.file = file;
     }
 
     @Override
-    public @Nullable String defaultValue(ArgSpec arg) {
-        if (!(arg instanceof OptionSpec option) || option.usageHelp() || option.versionHelp()) {
+    public @Nullable String defaultValue(ArgSpec argument) {
+        if (!(argument instanceof OptionSpec option) || option.usageHelp() || option.versionHelp()) {
             return null;
         }
-        String key = key(option);
-        String value = value(environment, key);
-        return value != null ? value : file.value(key);
+        String value = variable(environment, key(option));
+        return value != null ? value : file.value(key(option));
     }
 
-    /** The value of an option in the environment; null if it is not set there. */
-    static @Nullable String value(Map<String, String> environment, String key) {
-        String value = environment.get(variable(key));
+    /** The value of an option in the environment; null if it is unset. */
+    static @Nullable String variable(Map<String, String> environment, String key) {
+        String value = environment.get(variableName(key));
         return value == null || value.isEmpty() ? null : value;
     }
 
-    /**
-     * One warning for each environment variable that has this project's prefix, but is not an option of the command.
-     */
-    List<String> warnings(CommandSpec command) {
-        Set<String> known =
-                command.options().stream().map(option -> variable(key(option))).collect(Collectors.toSet());
-        return new TreeMap<>(environment)
-                .entrySet().stream()
-                        .filter(variable -> variable.getKey().startsWith(PREFIX)
-                                && !variable.getValue().isEmpty()
-                                && !known.contains(variable.getKey())
-                                && !NO_OPTIONS.contains(variable.getKey()))
-                        .map(variable ->
-                                "the environment variable " + variable.getKey() + " has no effect: there is no --"
-                                        + option(variable.getKey())
-                                        + Spelling.suggestion(variable.getKey(), PREFIX, known))
-                        .toList();
+    /** Rejects unknown keys in the file. Only warns of unknown variables, which may be meant for another command. */
+    void check(CommandSpec command, Consumer<String> warnings) {
+        Set<String> keys = command.options().stream().map(Settings::key).collect(Collectors.toSet());
+        file.checkKeys(keys);
+        Set<String> known = keys.stream().map(Settings::variableName).collect(Collectors.toSet());
+        new TreeMap<>(environment).forEach((name, value) -> {
+            if (name.startsWith(PREFIX) && !value.isEmpty() && !known.contains(name) && !OTHER_VARIABLES.contains(name)) {
+                warnings.accept("ignoring the environment variable " + name + ", which is not an option of this command");
+            }
+        });
     }
 
-    /** The option as a key of the file: without its dashes. */
-    static String key(OptionSpec option) {
-        return option.longestName().replaceFirst("^--", "");
+    private static String key(OptionSpec option) {
+        return option.longestName().substring("--".length());
     }
 
-    private static String variable(String key) {
+    private static String variableName(String key) {
         return PREFIX + key.replace('-', '_').toUpperCase(Locale.ROOT);
-    }
-
-    private static String option(String variable) {
-        return variable.substring(PREFIX.length()).replace('_', '-').toLowerCase(Locale.ROOT);
     }
 }

@@ -78,7 +78,7 @@ public final class Shutdown {
             exit = status.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException | InterruptedException e) {
             LOG.error("the command has not stopped within {}; the process ends anyway", deadline);
-            Logs.flush();
+            Logs.close();
         } finally {
             Runtime.getRuntime().halt(exit);
         }

@@ -1,13 +1,9 @@
 package dev.rafthttp.cli.relay;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.cli.options.Logs;
-import dev.rafthttp.cli.options.Values;
 import dev.rafthttp.cli.tap.TapClient;
 import dev.rafthttp.cli.tap.TapSource;
 import java.io.PrintStream;
@@ -16,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,51 +19,47 @@ import picocli.CommandLine.Option;
 /** {@code rafthttp insert check}: asks a relay until its status passes the {@link InsertionCheck}, or the time is up. */
 @Command(
         name = "check",
-        description = "Checks that all streams between the members pass a relay, and says what to do if not.",
-        exitCodeList = {"0:they do", "1:they do not, or the relay does not respond", Commands.EXIT_2})
+        description = "Check that all streams between the members pass through a relay.",
+        exitCodeList = {
+            "0:Passed",
+            "1:Failed, or the relay does not respond",
+            Commands.EXIT_2
+        })
 @Examples("""
         rafthttp insert check --node http://127.0.0.1:2381
         """)
 public final class InsertCheckCommand implements Callable<Integer> {
-    private static final String TIMEOUT = "--timeout";
-
-    /** A member that has just started dials within a few seconds. */
-    private static final Duration USUAL_TIMEOUT = Duration.ofSeconds(10);
-
     private static final Duration PAUSE = Duration.ofMillis(250);
 
-    private final ValidationErrors errors;
     private final PrintStream out;
     private final CountDownLatch stop;
 
     @Mixin
-    private TapSource relay;
+    private final TapSource relay = new TapSource();
 
     @Mixin
-    private LogOptions log;
+    private final LogOptions log = new LogOptions();
 
-    @Option(names = TIMEOUT, paramLabel = "TIME", description = "how long to wait for a good result (default 10s)")
-    private @Nullable String timeout;
+    @Option(
+            names = "--timeout",
+            paramLabel = "DURATION",
+            defaultValue = "10s",
+            description = "Time to wait for the check to pass.")
+    private Duration timeout = Duration.ZERO;
 
-    /**
-     * @param errors the errors found so far
-     * @param stop ends the wait when it is counted down
-     */
-    public InsertCheckCommand(ValidationErrors errors, PrintStream out, CountDownLatch stop) {
-        this.errors = errors;
+    /** @param stop ends the wait when it is counted down */
+    public InsertCheckCommand(PrintStream out, CountDownLatch stop) {
         this.out = out;
         this.stop = stop;
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        Logs logs = log.check(errors);
-        long nanos =
-                Values.duration(TIMEOUT, timeout, errors).orElse(USUAL_TIMEOUT).toNanos();
+        log.apply();
+        long nanos = timeout.toNanos();
         long start = System.nanoTime();
         InsertionCheck result;
-        try (TapClient client = relay.connect(true, errors)) {
-            logs.apply(new LogNames());
+        try (TapClient client = relay.connect(true)) {
             do {
                 result = ask(client);
             } while (!result.passed()

@@ -140,14 +140,14 @@ final class InsertionPlan {
                 .map(other -> name(other) + "=" + uplink(other))
                 .collect(Collectors.joining(","));
         return relay(List.of(
-                RelayFlags.LOCAL + " " + name(member) + " " + RelayFlags.LISTEN_UPLINK + " " + uplink(member),
-                RelayFlags.UPLINKS + " " + others,
+                RelayArguments.LOCAL + " " + name(member) + " " + RelayArguments.LISTEN_UPLINK + " " + uplink(member),
+                RelayArguments.UPLINKS + " " + others,
                 targets(List.of(member))));
     }
 
     private String relay(List<String> options) {
         List<String> all = new ArrayList<>(options);
-        all.add(RelayFlags.TARGET_PORT_OFFSET + " " + ports.offset());
+        all.add(RelayArguments.TARGET_PORT_OFFSET + " " + ports.offset());
         if (scheme.equals("https")) {
             all.add("--peer-cert-file FILE --peer-key-file FILE --peer-trusted-ca-file FILE --peer-client-cert-auth");
         }
@@ -156,7 +156,7 @@ final class InsertionPlan {
 
     /** Both URLs, so that the relay finds a member before its restart and after it. */
     private String targets(List<ListedMember> direct) {
-        return RelayFlags.TARGETS + " "
+        return RelayArguments.TARGETS + " "
                 + direct.stream()
                         .map(member -> name(member) + "=" + target(member) + "," + name(member) + "=" + peerUrl(member))
                         .collect(Collectors.joining(","));

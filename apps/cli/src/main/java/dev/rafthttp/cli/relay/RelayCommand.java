@@ -1,65 +1,52 @@
 package dev.rafthttp.cli.relay;
 
-import dev.rafthttp.admin.config.LogNames;
 import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
+import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.ServiceCommand;
+import dev.rafthttp.relay.Identity;
 import dev.rafthttp.relay.PendingRelay;
 import dev.rafthttp.relay.Relay;
-import dev.rafthttp.relay.RelayOptions;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** The command {@code rafthttp relay}. */
 @Command(
         name = "relay",
-        description =
-                "Stands between the members of an etcd cluster: on every frontend it is that member towards the others. It"
-                        + " decodes and counts every message, and passes everything on.",
-        exitCodeList = {
-            Commands.EXIT_0,
-            Commands.EXIT_1,
-            Commands.EXIT_2,
-            Commands.EXIT_3
-        })
+        description = "Relay the peer traffic of an etcd cluster. The relay listens on the members' advertised URLs,"
+                + " decodes every message, and forwards it.",
+        exitCodeList = {Commands.EXIT_0, Commands.EXIT_1, Commands.EXIT_2, Commands.EXIT_3})
 @Examples("""
         # One relay in front of a new cluster. Its dashboard is at --listen-node.
         rafthttp relay --initial-cluster a=http://127.0.0.1:11380,b=http://127.0.0.1:11381 \\
             --initial-cluster-token lab --target-port-offset 10000 --listen-node http://127.0.0.1:2381
-        # A relay on the host of each member; this one learns the cluster from b.
+        # A relay on the host of each member. This one learns the cluster from b.
         rafthttp relay --local b --targets b=http://127.0.0.1:21381 \\
             --listen-uplink http://10.0.0.2:2480 --uplinks a=http://10.0.0.1:2480
         """)
 public final class RelayCommand extends ServiceCommand {
     @Mixin
-    private RelayFlags flags;
+    private final RelayArguments arguments = new RelayArguments();
+
+    @Mixin
+    private final LogOptions log = new LogOptions();
 
     private final CountDownLatch stop;
 
-    /**
-     * @param errors the errors found so far
-     * @param stop ends the command when it is counted down
-     */
-    public RelayCommand(ValidationErrors errors, CountDownLatch stop) {
-        super(errors, stop);
+    /** @param stop ends the command when it is counted down */
+    public RelayCommand(CountDownLatch stop) {
+        super(stop);
         this.stop = stop;
     }
 
     @Override
-    protected Supplier<Service> check(ValidationErrors found, LogNames names) {
-        RelayChecks.Checked checked = new RelayChecks(flags, found, names).conclude();
-        if (checked.derived().isEmpty()) {
-            return () -> new PendingRelay(
-                    checked.lookup(),
-                    checked.options().andThen(learned -> new Relay(names, learned)),
-                    checked.grace(),
-                    stop);
-        }
-        RelayOptions options = checked.options().apply(checked.derived().get());
-        return () -> new Relay(names, options);
+    protected Service create() {
+        RelayArguments.Plan plan = arguments.plan();
+        log.apply();
+        Function<Identity, Relay> relay = plan.options().andThen(Relay::new);
+        return plan.derived().<Service>map(relay).orElseGet(() -> new PendingRelay(plan.lookup(), relay, plan.grace(), stop));
     }
 }

@@ -1,7 +1,5 @@
 package dev.rafthttp.cli.status;
 
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
@@ -15,14 +13,13 @@ import picocli.CommandLine.Mixin;
 /** {@code rafthttp status}: prints the essentials of the dashboard. */
 @Command(
         name = "status",
-        description =
-                "Prints the cluster as a running sidecar or relay sees it: what is wrong, the leader, the quorum, the"
-                        + " lag of each member, and the last election.",
+        description = "Print the status of a running sidecar or relay. It shows problems, the leader, the quorum, each"
+                + " member's lag and the last election.",
         exitCodeList = {
-            "0:nothing is wrong",
-            "1:the sidecar or relay cannot be reached, or refuses the request",
+            "0:No problems",
+            "1:The sidecar or relay is unreachable, or rejects the request",
             Commands.EXIT_2,
-            "3:something is wrong with the cluster; the first lines say what"
+            "3:The cluster has problems, which the first lines name"
         })
 @Examples("""
         rafthttp status --node http://127.0.0.1:2381
@@ -30,25 +27,22 @@ import picocli.CommandLine.Mixin;
 public final class StatusCommand implements Callable<Integer> {
     private static final int UNHEALTHY = 3;
 
-    private final ValidationErrors errors;
     private final PrintStream out;
 
     @Mixin
-    private LogOptions log;
+    private final LogOptions log = new LogOptions();
 
     @Mixin
-    private TapSource source;
+    private final TapSource source = new TapSource();
 
-    /** @param errors the errors found so far */
-    public StatusCommand(ValidationErrors errors, PrintStream out) {
-        this.errors = errors;
+    public StatusCommand(PrintStream out) {
         this.out = out;
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        log.check(errors).apply(new LogNames());
-        try (TapClient client = source.connect(true, errors)) {
+        log.apply();
+        try (TapClient client = source.connect(true)) {
             StatusReport report = new StatusReport(client.status());
             out.print(report.text());
             return report.problems().isEmpty() ? 0 : UNHEALTHY;

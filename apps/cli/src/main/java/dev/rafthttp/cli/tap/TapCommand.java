@@ -1,13 +1,12 @@
 package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.admin.json.Routed;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.cli.options.Values;
+import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.BufferedReader;
 import java.io.File;
@@ -28,11 +27,11 @@ import picocli.CommandLine.Option;
 /** {@code rafthttp tap}: shows the messages that pass through a sidecar or relay. */
 @Command(
         name = "tap",
-        description = "Shows the messages that pass through a running sidecar or relay, one per line:"
-                + " time, from and to, type, term, index, entries, bytes, commit.",
+        description = "Print the messages that pass through a running sidecar or relay. Each line has the time, sender,"
+                + " recipient, type, term, index, entries, bytes and commit index.",
         exitCodeList = {
             Commands.EXIT_0,
-            "1:the sidecar or relay cannot be reached, refuses the request, or has ended",
+            "1:The sidecar or relay is unreachable, rejects the request, or has exited",
             Commands.EXIT_2
         })
 @Examples("""
@@ -44,61 +43,56 @@ public final class TapCommand implements Callable<Integer> {
     private static final String FROM = "--from";
     private static final String TO = "--to";
     private static final String GROUP = "--group";
-    private static final String TYPE = "--type";
 
-    private final ValidationErrors errors;
     private final PrintStream out;
     private final CountDownLatch stop;
 
     @Mixin
-    private LogOptions log;
+    private final LogOptions log = new LogOptions();
 
     @Mixin
-    private TapSource source;
+    private final TapSource source = new TapSource();
 
-    @Option(names = FROM, paramLabel = "MEMBER", description = "only messages from this member: its name, or its ID")
+    @Option(names = FROM, paramLabel = "MEMBER", description = "Only messages from this member, by name or ID.")
     private @Nullable String from;
 
-    @Option(names = TO, paramLabel = "MEMBER", description = "only messages to this member")
+    @Option(names = TO, paramLabel = "MEMBER", description = "Only messages to this member, by name or ID.")
     private @Nullable String to;
 
-    @Option(names = GROUP, paramLabel = "ID", description = "only messages of this Raft group, in decimal")
+    @Option(names = GROUP, paramLabel = "ID", description = "Only messages of this Raft group, in decimal.")
     private @Nullable String group;
 
-    @Option(names = TYPE, paramLabel = "TYPE", description = "only messages of this type, such as MsgApp")
-    private @Nullable String type;
+    @Option(names = "--type", paramLabel = "TYPE", description = "Only messages of this type, such as MsgApp.")
+    private @Nullable MessageType type;
 
-    @Option(names = "--json", description = "print one JSON object per line, with the whole message")
+    @Option(names = "--json", fallbackValue = "true", description = "Print each whole message as a line of JSON.")
     private boolean json;
 
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Write the JSON lines to this file, for the check command. Replaces an existing file")
+            description = "Write the JSON lines to this file, for the check command. Replaces an existing file.")
     private @Nullable File output;
 
-    /**
-     * @param errors the errors in the options that were found so far
-     * @param stop ends the command when it reaches 0
-     */
-    public TapCommand(ValidationErrors errors, PrintStream out, CountDownLatch stop) {
-        this.errors = errors;
+    /** @param stop ends the command when it reaches 0 */
+    public TapCommand(PrintStream out, CountDownLatch stop) {
         this.out = out;
         this.stop = stop;
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        log.check(errors).apply(new LogNames());
-        Values.parse(GROUP, group, Routed::parseGroup, "a decimal number below 2^64", errors);
-        Values.parse(TYPE, type, MessageType::valueOf, "a message type of raftpb, such as MsgApp", errors);
-        try (TapClient client = source.connect(json || output != null, errors)) {
+        log.apply();
+        if (group != null) {
+            OptionException.convert(
+                    GROUP, group, text -> Converters.parse(text, Routed::parseGroup, "a decimal number below 2^64"));
+        }
+        try (TapClient client = source.connect(json || output != null)) {
             MemberNames names = MemberNames.of(client.status());
             client.filter("from", id(FROM, from, names));
             client.filter("to", id(TO, to, names));
-            errors.throwIfAny();
             client.filter("group", group);
-            client.filter("type", type);
+            client.filter("type", type == null ? null : type.name());
             File file = output;
             client.read(stop, file == null ? lines -> print(lines, names) : lines -> record(lines, file));
             return 0;
@@ -106,15 +100,15 @@ public final class TapCommand implements Callable<Integer> {
     }
 
     /** A name wins, because names such as {@code a} are also IDs. */
-    private @Nullable String id(String option, @Nullable String member, MemberNames names) {
+    private static @Nullable String id(String option, @Nullable String member, MemberNames names) {
         if (member == null) {
             return null;
         }
         String expected = "one of " + String.join(", ", names.byId().values()) + ", or a hexadecimal ID";
         return names.idOf(member)
-                .or(() -> Values.parse(option, member, MemberId::parse, expected, errors)
-                        .map(MemberId::toString))
-                .orElse(null);
+                .orElseGet(() -> OptionException.convert(
+                                option, member, text -> Converters.parse(text, MemberId::parse, expected))
+                        .toString());
     }
 
     /** Creates the file once the tap is attached, so that a script can wait for it. */

@@ -1,6 +1,7 @@
 package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import java.io.IOException;
@@ -40,13 +41,14 @@ final class NodeFixture implements AutoCloseable {
         } catch (IOException e) {
             throw new CannotRunException("there is no directory for the sidecar: " + e, e);
         }
-        cluster = new SimulatedCluster(options.in(folder.resolve("peers"), GRACE));
+        cluster = new SimulatedCluster(options.withStorage(Storage.in(folder.resolve("peers"))));
         sidecar = next();
     }
 
     private Sidecar next() {
         runs++;
-        return new Sidecar(options.in(folder.resolve("run-" + runs), GRACE), requests::before);
+        Storage storage = Storage.in(folder.resolve("run-" + runs));
+        return new Sidecar(options.withStorage(storage).withGrace(GRACE), requests::before);
     }
 
     /** @throws CannotRunException if a URL cannot be bound */

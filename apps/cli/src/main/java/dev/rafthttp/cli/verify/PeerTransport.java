@@ -40,18 +40,18 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
         this.node = options.member();
         this.script = script;
         JettyRaftTransport.Builder builder =
-                JettyRaftTransport.builder(id, options.cluster())
+                JettyRaftTransport.builder(id, options.cluster().id())
                 .peerUrls(peer.urls())
-                .peerDialect(options.dialect())
-                .serverVersion(options.version())
+                .peerDialect(options.cluster().dialect())
+                .serverVersion(options.cluster().version())
                 .closeTimeout(AFTER_REFUSAL)
-                .snapshots(new FileSnapshotStore(options.snapshotDir().resolveSibling("snapshots-of-" + id)));
+                .snapshots(new FileSnapshotStore(options.storage().snapshotDir().resolveSibling("snapshots-of-" + id)));
         for (URI url : peer.urls()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
         }
         transport = builder.build(this);
-        transport.addPeer(node, options.advertised());
+        transport.addPeer(node, options.cluster().self().advertised());
     }
 
     /** @throws CannotRunException if the peer's URLs cannot be bound */

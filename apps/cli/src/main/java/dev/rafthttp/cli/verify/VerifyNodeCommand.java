@@ -1,16 +1,11 @@
 package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.LogNames;
-import dev.rafthttp.admin.config.ValidationErrors;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
-import dev.rafthttp.cli.options.Logs;
-import dev.rafthttp.cli.options.NetworkOptions;
-import dev.rafthttp.cli.options.Values;
-import dev.rafthttp.cli.sidecar.SidecarChecks;
-import dev.rafthttp.cli.sidecar.SidecarFlags;
+import dev.rafthttp.cli.options.OptionException;
+import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.verify.Verdict.Kind;
 import dev.rafthttp.sidecar.SidecarOptions;
 import java.io.PrintStream;
@@ -24,7 +19,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,26 +27,23 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp verify-node}: is the sidecar of a node, and says which rules the node breaks. */
 @Command(
         name = "verify-node",
-        description =
-                "Tries whether a Raft node keeps the rules for a node behind a sidecar. Give it the options of the"
-                        + " node's sidecar, which it replaces, and start the node. It also simulates the node's peers, at their URLs.",
+        description = "Run conformance checks against a node. Takes the options of the node's sidecar, which it"
+                + " replaces, and simulates the node's peers at their URLs.",
         exitCodeList = {
-            "0:the node breaks no rule that could be seen",
-            "1:the node breaks a rule, or nothing could be seen; or the command cannot run, or was told to stop",
+            "0:No check failed",
+            "1:A check failed, none could run, or the command was interrupted",
             Commands.EXIT_2
         })
 @Examples("""
         # Start this, and then the node of member 1.
         rafthttp verify-node --member-id 1 --cluster-id 1 --listen-node http://127.0.0.1:2411 \\
             --peer 1=http://127.0.0.1:2410 --peer 2=http://127.0.0.1:2420 \\
-            --peer 3=http://127.0.0.1:2430 --patience 10s
+            --peer 3=http://127.0.0.1:2430 --timeout 10s
         rafthttp verify-node --list
         """)
 public final class VerifyNodeCommand implements Callable<Integer> {
-    private static final String PATIENCE = "--patience";
+    private static final String TIMEOUT = "--timeout";
     static final String ENTRIES = "--entries";
-    private static final Duration DEFAULT_PATIENCE = Duration.ofSeconds(10);
-    private static final int DEFAULT_ENTRIES = 10_000;
     private static final int MOST_ENTRIES = 1_000_000;
 
     /** A person may have to find the command that starts the node. */
@@ -60,46 +51,42 @@ public final class VerifyNodeCommand implements Callable<Integer> {
 
     private static final int LEAST_PEERS = 2;
 
-    private final ValidationErrors errors;
     private final PrintStream out;
     private final PrintStream err;
     private final CountDownLatch stop;
 
     @Mixin
-    private LogOptions log;
+    private final LogOptions log = new LogOptions();
 
     @Mixin
-    private SidecarFlags sidecar;
+    private final SidecarArguments sidecar = new SidecarArguments();
 
-    @Option(names = "--list", description = "print the rules, and nothing else")
+    @Option(names = "--list", fallbackValue = "true", description = "Print the rules and exit.")
     private boolean isList;
 
     @Option(
-            names = PATIENCE,
-            paramLabel = "TIME",
-            description =
-                    "how long the node may take for whatever it must do; longer than its election timeout (default"
-                            + " 10s)")
-    private @Nullable String patience;
+            names = TIMEOUT,
+            paramLabel = "DURATION",
+            defaultValue = "10s",
+            description = "Time that the node has for each step. Must exceed its election timeout.")
+    private Duration timeout = Duration.ZERO;
 
     @Option(
             names = ENTRIES,
-            paramLabel = "NUMBER",
-            description = "after how many entries the node has made a snapshot, and its log no longer has the first one"
-                    + " (default 10000)")
-    private @Nullable String entries;
+            paramLabel = "N",
+            defaultValue = "10000",
+            description = "Number of entries after which the node has taken a snapshot and compacted its log.")
+    private int entries;
 
-    @Parameters(paramLabel = "RULE", arity = "0..*", description = "the rules to try (default: all)")
+    @Parameters(paramLabel = "RULE", arity = "0..*", description = "Rules to check. Default: all.")
     private List<String> rules = List.of();
 
     /**
-     * @param errors the errors found so far
      * @param out gets the verdicts
      * @param err gets what the command is waiting for
      * @param stop ends the command when it reaches 0
      */
-    public VerifyNodeCommand(ValidationErrors errors, PrintStream out, PrintStream err, CountDownLatch stop) {
-        this.errors = errors;
+    public VerifyNodeCommand(PrintStream out, PrintStream err, CountDownLatch stop) {
         this.out = out;
         this.err = err;
         this.stop = stop;
@@ -108,38 +95,33 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (isList) {
-            errors.throwIfAny();
             for (Rule rule : Rule.values()) {
                 out.printf("%-12s %s%n", rule, rule.text());
             }
             return 0;
         }
-        Logs logs = log.check(errors);
         Set<Rule> chosen = chosen();
-        Duration longest = Values.duration(PATIENCE, patience, errors).orElse(DEFAULT_PATIENCE);
-        int many = Values.number(ENTRIES, entries, 1, MOST_ENTRIES, DEFAULT_ENTRIES, errors);
-        SidecarOptions options = new SidecarChecks(sidecar, errors).conclude();
-        if (options.peers().size() < LEAST_PEERS) {
-            errors.missing(
+        if (timeout.isZero()) {
+            throw OptionException.invalid(TIMEOUT, 0, "more than 0");
+        }
+        if (entries < 1 || entries > MOST_ENTRIES) {
+            throw OptionException.invalid(ENTRIES, entries, "a number from 1 to " + MOST_ENTRIES);
+        }
+        SidecarOptions options = sidecar.options();
+        sidecar.checkPlainAndDirect("verify-node");
+        if (options.cluster().peers().size() < LEAST_PEERS) {
+            throw OptionException.missing(
                     "a member in --initial-cluster or --peer",
                     "three members or more, of which this command simulates all but the node's");
         }
-        options.tls()
-                .ifPresent(tls ->
-                        errors.add("--peer-cert-file", tls.certFile().toString(), "no TLS with simulated peers"));
-        options.forwardProxy()
-                .ifPresent(
-                        url -> errors.add(NetworkOptions.PROXY_URL, url.toString(), "no proxy with simulated peers"));
-        errors.throwIfAny();
-        LogNames names = new LogNames();
-        options.names().names().forEach(names::put);
-        quiet(logs).apply(names);
+        // This sidecar fails on purpose, so its log would only confuse.
+        log.applyIfVerbose();
         Thread stopper = interruptAtStop(Thread.currentThread());
-        try (NodeFixture fixture = new NodeFixture(options, longest, many)) {
+        try (NodeFixture fixture = new NodeFixture(options, timeout, entries)) {
             fixture.start();
             return verify(fixture, options, chosen);
         } catch (InterruptedException e) {
-            throw new CannotRunException("told to stop", e);
+            throw new CannotRunException("interrupted", e);
         } finally {
             stopper.interrupt();
         }
@@ -165,23 +147,10 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     private Set<Rule> chosen() {
         Set<Rule> chosen = rules.isEmpty() ? EnumSet.allOf(Rule.class) : EnumSet.noneOf(Rule.class);
         for (String name : rules) {
-            Rule.named(name)
-                    .ifPresentOrElse(
-                            chosen::add,
-                            () -> errors.add(
-                                    "RULE",
-                                    name,
-                                    "one of "
-                                            + Stream.of(Rule.values())
-                                                    .map(Rule::toString)
-                                                    .collect(Collectors.joining(", "))));
+            String all = Stream.of(Rule.values()).map(Rule::toString).collect(Collectors.joining(", "));
+            chosen.add(Rule.named(name).orElseThrow(() -> OptionException.invalid("RULE", name, "one of " + all)));
         }
         return chosen;
-    }
-
-    /** All failures of this sidecar are on purpose, so that its log is only for those who ask for the details. */
-    private static Logs quiet(Logs logs) {
-        return Set.of("debug", "trace").contains(logs.level()) ? logs : new Logs(logs.json(), "off");
     }
 
     private void waiting(String rule, String what) {
@@ -192,10 +161,10 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         String within = " within " + UNTIL_THE_NODE_COMES.toMinutes() + " minutes";
         waiting(
                 "",
-                "a request of the node of member " + options.names().shown(options.member()) + " at "
-                        + options.listenNode() + ": start it");
+                "a request of the node of member " + options.cluster().names().shown(options.member()) + " at "
+                        + options.api().listen() + ": start it");
         if (!fixture.requests().await(UNTIL_THE_NODE_COMES, fixture.requests()::hasBegun)) {
-            throw new CannotRunException("no node has made a request" + within + ": is " + options.listenNode()
+            throw new CannotRunException("no node has made a request" + within + ": is " + options.api().listen()
                     + " the sidecar that it uses?");
         }
         waiting("", "the node to ask its silent peers for votes");

@@ -2,8 +2,6 @@ package dev.rafthttp.cli.options;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.io.ByteArrayInputStream;
@@ -29,19 +27,13 @@ public class ConfigFileFuzzTest {
     }
 
     private static void check(byte[] input) {
-        ValidationErrors errors = new ValidationErrors();
-        ConfigFile file = ConfigFile.parse(
-                "file.yaml",
-                // As Files.newBufferedReader reads: what is no UTF-8 is not replaced.
-                new InputStreamReader(new ByteArrayInputStream(input), StandardCharsets.UTF_8.newDecoder()),
-                errors);
-        file.check(Set.of("member-id"), errors);
+        // As Files.newBufferedReader does, this rejects what is not UTF-8.
+        InputStreamReader reader =
+                new InputStreamReader(new ByteArrayInputStream(input), StandardCharsets.UTF_8.newDecoder());
         try {
-            errors.throwIfAny();
-        } catch (ValidationException wrong) {
-            assertThat(wrong.errors())
-                    .allMatch(error -> error.startsWith("--config-file \"file.yaml\": expected "))
-                    .noneMatch(error -> error.contains("\n"));
+            ConfigFile.parse("file.yaml", reader).checkKeys(Set.of("member-id"));
+        } catch (OptionException invalid) {
+            assertThat(invalid).hasMessageStartingWith("--config-file \"file.yaml\": ");
         }
     }
 }

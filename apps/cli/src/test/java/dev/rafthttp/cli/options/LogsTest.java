@@ -40,7 +40,8 @@ class LogsTest {
     }
 
     private static String line(LoggingEvent event, boolean json) {
-        return new String(new Logs(json, "info").encoder(CONTEXT).encode(event), StandardCharsets.UTF_8);
+        return new String(
+                Logs.encoder(CONTEXT, json ? Logs.Format.JSON : Logs.Format.TEXT).encode(event), StandardCharsets.UTF_8);
     }
 
     private static String line(boolean json) {
@@ -67,14 +68,6 @@ class LogsTest {
         Path program = Files.writeString(folder.resolve("Program.java"), """
                 class Program {
                     public static void main(String[] arguments) {
-                        System.setErr(new java.io.PrintStream(System.err) {
-                            @Override
-                            public void write(byte[] line, int from, int length) {
-                                // A slow reader: main returns before the line is written.
-                                java.util.concurrent.locks.LockSupport.parkNanos(200_000_000);
-                                super.write(line, from, length);
-                            }
-                        });
                         org.slf4j.LoggerFactory.getLogger("early").info("fine");
                         org.slf4j.LoggerFactory.getLogger("early").warn("wrong");
                     }

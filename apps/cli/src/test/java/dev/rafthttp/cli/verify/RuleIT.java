@@ -2,9 +2,8 @@ package dev.rafthttp.cli.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.cli.sidecar.SidecarChecks;
-import dev.rafthttp.cli.sidecar.SidecarFlags;
+import dev.rafthttp.cli.options.Probe;
+import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.verify.Verdict.Kind;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.testkit.ChildProcess;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 
 /** Each rule tells the one node that breaks it from all others. */
 @Tag("nodes")
@@ -61,17 +61,22 @@ class RuleIT {
         }
     }
 
+    @CommandLine.Command(name = "probe")
+    private static final class Parser extends Probe<SidecarOptions> {
+        @Mixin
+        private final SidecarArguments arguments = new SidecarArguments();
+
+        @Override
+        protected SidecarOptions evaluate() {
+            return arguments.options();
+        }
+    }
+
     private Map<Rule, Verdict> verdicts(Path program, Rule broken) throws IOException, InterruptedException {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
-        SidecarFlags flags = CommandLine.populateCommand(
-                new SidecarFlags(),
-                "--member-id=1",
-                "--cluster-id=1",
-                "--listen-node=" + urls.get(3),
-                "--peer=1=" + urls.get(0),
-                "--peer=2=" + urls.get(1),
-                "--peer=3=" + urls.get(2));
-        SidecarOptions options = new SidecarChecks(flags, new ValidationErrors()).conclude();
+        SidecarOptions options = new Parser()
+                .parse("--member-id=1 --cluster-id=1 --listen-node=" + urls.get(3) + " --peer=1=" + urls.get(0)
+                        + " --peer=2=" + urls.get(1) + " --peer=3=" + urls.get(2));
         Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
         try (NodeFixture fixture = new NodeFixture(options, PATIENCE, ENTRIES)) {
             fixture.start();

@@ -9,7 +9,7 @@ import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.RefusedBody;
 import dev.rafthttp.internal.codec.DecodedSize;
@@ -87,7 +87,7 @@ public final class PostInspector {
             MemberId proxied,
             Predicate<MemberId> removed,
             Traffic traffic,
-            Limits limits,
+            TransportSettings settings,
             MemoryBudget received,
             PostFaults faults) {
         this.cluster = cluster;
@@ -99,8 +99,8 @@ public final class PostInspector {
         this.removed = removed;
         this.rules = new MessageRules(proxied, removed, true);
         this.traffic = traffic;
-        this.access = limits.access();
-        this.maxMessageBytes = limits.heap().postBytes();
+        this.access = settings.access();
+        this.maxMessageBytes = settings.limits().postBytes();
         this.frame = new FrameLimits(maxMessageBytes);
         this.received = received;
     }

@@ -11,7 +11,7 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.UrlHost;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
@@ -73,7 +73,7 @@ public final class MemberProxies implements AutoCloseable {
     /** One budget for all member proxies, because they share a heap. */
     private final ReceiveBudget received;
 
-    private final Limits limits;
+    private final TransportSettings settings;
 
     /** Distinguishes this run from every other relay and run. */
     private final String relay = "rafthttp-" + UUID.randomUUID();
@@ -100,17 +100,17 @@ public final class MemberProxies implements AutoCloseable {
             EventLog log,
             RelayThreads threads,
             Duration grace,
-            Limits limits,
+            TransportSettings settings,
             Optional<FaultInjector> faults,
             Optional<FileSnapshotStore> uploads) {
         this.topology = topology;
         this.traffic = traffic;
         this.threads = threads;
         this.grace = grace;
-        this.limits = limits;
+        this.settings = settings;
         this.faults = faults;
         this.uploads = uploads;
-        this.received = new ReceiveBudget(limits.heap().receiveBytes());
+        this.received = new ReceiveBudget(settings.limits().receiveBytes());
         this.timer = Executors.newSingleThreadScheduledExecutor(MemberProxies::timerThread);
         this.events = new RelayEvents(log, topology, (task, millis) -> schedule(Duration.ofMillis(millis), task));
         this.couplings = new Couplings(topology, this::streams, (pause, task) -> schedule(pause, task), events);
@@ -191,7 +191,7 @@ public final class MemberProxies implements AutoCloseable {
                 threads,
                 relay,
                 grace,
-                limits,
+                settings,
                 received);
         proxies.put(member.id(), proxy);
         return proxy;
@@ -331,7 +331,7 @@ public final class MemberProxies implements AutoCloseable {
 
         @Override
         public boolean hasChecksums() {
-            return limits.encoding().checksums() != Checksums.OFF;
+            return settings.encoding().checksums() != Checksums.OFF;
         }
 
         @Override

@@ -5,7 +5,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.protocol.ClusterCheck;
@@ -89,13 +89,13 @@ public final class MemberProxy implements AutoCloseable {
             RelayThreads threads,
             String relay,
             Duration grace,
-            Limits limits,
+            TransportSettings settings,
             ReceiveBudget received) {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
         this.paths = snapshots.receiver().isPresent() ? topology.paths().withUploads() : topology.paths();
-        JettyRaftTransport.Builder builder = builder(member, topology, grace, limits)
+        JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer())
                 .coupler(couplings.of(member.id()))
@@ -116,11 +116,11 @@ public final class MemberProxy implements AutoCloseable {
                         topology.cluster(),
                         ServerVersion.MIN_CLUSTER,
                         version().orElse(ServerVersion.DEFAULT)),
-                limits.access().unauthenticated(),
+                settings.access().unauthenticated(),
                 threads,
                 relay,
                 new PostInspector(
-                        topology.cluster(), member.id(), callback::isIdRemoved, traffic, limits, internals.runtime().environment().received(), faults),
+                        topology.cluster(), member.id(), callback::isIdRemoved, traffic, settings, internals.runtime().environment().received(), faults),
                 internals.registry(),
                 snapshots.uplink(),
                 internals.runtime().tls(),
@@ -135,7 +135,7 @@ public final class MemberProxy implements AutoCloseable {
                 watched,
                 grace,
                 internals.runtime().tls().filter(files -> !topology.areListenersPlain()),
-                limits.access());
+                settings.access());
     }
 
     /** A request in the name of a member behind an uplink only shows that its relay runs. */
@@ -178,12 +178,11 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** The configuration of the transport that proxies a member. */
-    private static JettyRaftTransport.Builder builder(RelayMember member, Topology topology, Duration grace, Limits limits) {
-        JettyRaftTransport.Builder config = JettyRaftTransport.builder(member.id(), topology.cluster())
+    private static JettyRaftTransport.Builder builder(RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
+        JettyRaftTransport.Builder config = settings.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
                 .unknownTypes(true)
                 .closeTimeout(grace);
-        limits.applyTo(config);
         if (!topology.isLocal(member.id())) {
             // The options are for uplinks. This transport posts finished uploads to the local member, whose sync may
             // take long.

@@ -4,10 +4,12 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.relay.forwarding.PeerPaths;
+import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Where this relay stands: alone in front of a whole cluster, or beside one member with other relays at the ends of uplinks.
@@ -46,6 +48,14 @@ public record Topology(
     /** A relay that lets only etcd's own requests through. */
     public Topology(ClusterId cluster, Optional<MemberId> local, Optional<URI> listenUplink, Optional<PeerTls> tls) {
         this(cluster, local, listenUplink, tls, PeerPaths.ETCD);
+    }
+
+    /** A copy that takes {@code {name}} in the names of certificates from a function, which must not block. */
+    public Topology withMemberNames(Function<MemberId, String> names) {
+        Optional<PeerTls> named = tls.map(files -> files.binding().templates().isEmpty()
+                ? files
+                : files.boundBy(MemberBinding.byName(files.binding().templates(), names)));
+        return new Topology(cluster, local, listenUplink, named, paths, areListenersPlain, forwardProxy);
     }
 
     /** The scheme of every URL at which the relay listens. */

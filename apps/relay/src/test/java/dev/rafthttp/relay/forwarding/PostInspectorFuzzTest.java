@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -41,7 +40,7 @@ public class PostInspectorFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 2_000;
     private static final int LIMIT = 8 << 10;
 
-    private static final Limits LIMITS = Limits.OF_JVM.withHeap(new HeapLimits(LIMIT, LIMIT, LIMIT, LIMIT));
+    private static final TransportSettings LIMITS = TransportSettings.DEFAULT.with(builder -> builder.maxPostBytes(LIMIT));
     private static final MemberId PROXIED = new MemberId(GoldenStream.READER);
     private static final MemoryBudget BUDGET = new MemoryBudget(512 << 10);
     private static final PostInspector INSPECTOR = inspector();

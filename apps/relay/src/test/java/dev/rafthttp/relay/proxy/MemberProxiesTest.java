@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.admin.config.Limits;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.threads.RelayThreads;
@@ -66,7 +66,7 @@ class MemberProxiesTest {
                 new EventLog(),
                 threads,
                 Duration.ofSeconds(2),
-                Limits.OF_JVM,
+                TransportSettings.DEFAULT,
                 Optional.empty(),
                 Optional.empty());
     }

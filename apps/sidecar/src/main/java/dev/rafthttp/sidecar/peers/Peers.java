@@ -195,7 +195,7 @@ public final class Peers {
     private void checkNumber(int all) {
         if (all > max) {
             throw RefusedRequestException.conflict(
-                    all + " peers: expected at most " + max + ", the limit of --max-peers");
+                    all + " peers: expected at most " + max + "");
         }
     }
 

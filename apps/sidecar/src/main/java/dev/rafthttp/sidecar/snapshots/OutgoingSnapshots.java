@@ -99,7 +99,7 @@ public final class OutgoingSnapshots {
         SnapshotEvents.Sending progress = admit(post, snapshot, file.orElse(post.data()).size());
         if (progress == null) {
             file.ifPresent(IO::close);
-            post.busy(maxPending + " snapshots are already pending, which is half of --max-node-connections");
+            post.busy(maxPending + " snapshots are already pending, which is the limit");
             return;
         }
         SnapshotSource data = file.orElseGet(() -> new Spool(post.data(), spools, executor, size -> {

@@ -168,7 +168,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         try {
             for (Stored file : list()) {
                 if (isOlder(file, age)) {
-                    discard(file, "it is older than --snapshot-max-age");
+                    discard(file, "it is older than the maximum age");
                 }
             }
         } catch (IOException e) {

@@ -11,7 +11,6 @@ import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsProtocol;
 import dev.rafthttp.tls.TlsVersion;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -22,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -48,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** What clients may agree on with a connector, and how long they may take. */
 class ServerTlsTest {
     private static final String REQUEST = "GET / HTTP/1.1\r\nHost: any\r\n\r\n";
-    private static final String SUITE = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
 
     private final Deadlines deadlines = new Deadlines();
     private final Server jetty = new Server(new QueuedThreadPool(), deadlines, null);
@@ -78,8 +75,8 @@ class ServerTlsTest {
         refused.close();
     }
 
-    private int listen(TlsProtocol protocol) throws Exception {
-        PeerTls files = ca.mutual(folder, "member", "127.0.0.1").speaking(protocol);
+    private int listen(TlsVersion minVersion) throws Exception {
+        PeerTls files = ca.mutual(folder, "member", "127.0.0.1").withMinVersion(minVersion);
         TlsReloader reloader = new TlsReloader(files, new VirtualScheduler(), Runnable::run);
         jetty.setHandler(new Handler.Abstract() {
             @Override
@@ -132,7 +129,7 @@ class ServerTlsTest {
 
     @Test
     void shouldCloseAClientWhenItSaysNothingOrHalfAHello() throws Exception {
-        int port = listen(TlsProtocol.ANY);
+        int port = listen(TlsVersion.TLS_1_2);
         try (SSLSocket whole = client(port);
                 Socket silent = new Socket("127.0.0.1", port);
                 Socket half = new Socket("127.0.0.1", port)) {
@@ -155,7 +152,7 @@ class ServerTlsTest {
 
     @Test
     void shouldSpeakHttp1AndAgreeOnNothingByAlpnWhenAClientOffersHttp2() throws Exception {
-        try (SSLSocket client = client(listen(TlsProtocol.ANY))) {
+        try (SSLSocket client = client(listen(TlsVersion.TLS_1_2))) {
             SSLParameters parameters = client.getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
             client.setSSLParameters(parameters);
@@ -167,7 +164,7 @@ class ServerTlsTest {
 
     @Test
     void shouldRefuseAnOlderVersionWhenTheOldestIsSet() throws Exception {
-        int port = listen(new TlsProtocol(TlsVersion.TLS_1_3, TlsVersion.TLS_1_3, List.of()));
+        int port = listen(TlsVersion.TLS_1_3);
         try (SSLSocket old = client(port);
                 SSLSocket current = client(port)) {
             old.setEnabledProtocols(new String[] {"TLSv1.2"});
@@ -179,31 +176,8 @@ class ServerTlsTest {
     }
 
     @Test
-    void shouldAgreeOnASuiteOfTheListWhenTheNewestVersionIsTls12() throws Exception {
-        int port = listen(new TlsProtocol(TlsVersion.TLS_1_2, TlsVersion.TLS_1_2, List.of(SUITE)));
-        try (SSLSocket any = client(port);
-                SSLSocket other = client(port)) {
-            assertThat(ask(any)).isEqualTo("HTTP/1.1 204 No Content");
-            assertThat(any.getSession().getProtocol()).isEqualTo("TLSv1.2");
-            assertThat(any.getSession().getCipherSuite()).isEqualTo(SUITE);
-
-            other.setEnabledCipherSuites(new String[] {"TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"});
-            assertThatThrownBy(() -> ask(other)).isInstanceOf(IOException.class);
-        }
-    }
-
-    @Test
-    void shouldStillSpeakTls13WhenOnlySuitesOfTls12AreListed() throws Exception {
-        try (SSLSocket client =
-                client(listen(new TlsProtocol(TlsVersion.TLS_1_2, TlsVersion.TLS_1_3, List.of(SUITE))))) {
-            assertThat(ask(client)).isEqualTo("HTTP/1.1 204 No Content");
-            assertThat(client.getSession().getProtocol()).isEqualTo("TLSv1.3");
-        }
-    }
-
-    @Test
     void shouldRefuseAClientWhenItShowsNoCertificate() throws Exception {
-        int port = listen(TlsProtocol.ANY);
+        int port = listen(TlsVersion.TLS_1_2);
         KeyStore trusted = KeyStore.getInstance("JKS");
         trusted.load(null, null);
         trusted.setCertificateEntry("ca", ca.certificate());

@@ -3,21 +3,23 @@ package dev.rafthttp.chaos.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.admin.config.ValidationErrors;
-import dev.rafthttp.admin.config.ValidationException;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -44,9 +46,6 @@ class KubeManifestsIT {
     /** bin/rafthttp reads this variable. */
     private static final String JAVA_OPTS = "JAVA_OPTS";
 
-    /** An error that is made on purpose, so that the sidecar says what else it finds, and does not start. */
-    private static final Map<String, String> ERROR = Map.of("RAFTHTTP_LOG_FORMAT", "none");
-
     static List<KubeManifests> all() throws IOException {
         try (Stream<Path> overlays = Files.list(KubeManifests.OVERLAYS)) {
             return Stream.concat(Stream.of(KubeManifests.BASE), overlays.sorted())
@@ -63,19 +62,24 @@ class KubeManifestsIT {
         assertThatThrownBy(() -> KubeYaml.resources(yaml)).hasMessageContaining("replica");
     }
 
-    private static CommandLine rafthttp(Map<String, String> environment) {
-        ValidationErrors errors = new ValidationErrors();
-        return Commands.commandLine(
-                new String[0],
-                environment,
-                System.out,
-                System.err,
-                errors,
-                List.of(new SidecarCommand(errors, new CountDownLatch(0))));
+    /** Checks the options of a sidecar, and starts none. */
+    @CommandLine.Command(name = "sidecar")
+    private static final class DryRun implements Callable<Integer> {
+        @CommandLine.Mixin
+        private final SidecarArguments arguments = new SidecarArguments();
+
+        @Override
+        public Integer call() {
+            arguments.options();
+            return 0;
+        }
     }
 
     private static CommandSpec sidecar() {
-        return rafthttp(Map.of()).getSubcommands().get("sidecar").getCommandSpec();
+        return Commands.tree(List.of(new SidecarCommand(new CountDownLatch(0))), List.of())
+                .getSubcommands()
+                .get("sidecar")
+                .getCommandSpec();
     }
 
     private static Set<String> variables(Container container) {
@@ -122,7 +126,7 @@ class KubeManifestsIT {
 
     /** Which are there in a pod, and here are not. */
     private static boolean isAboutAFileOfTheSecret(String error) {
-        return error.contains("/etc/rafthttp/tls/") && error.endsWith("is not there");
+        return error.contains("/etc/rafthttp/tls/") && error.contains("is not there");
     }
 
     @Test
@@ -133,21 +137,10 @@ class KubeManifestsIT {
     }
 
     private static List<String> errors(Map<String, String> environment) {
-        CommandLine rafthttp = rafthttp(Stream.of(environment, ERROR)
-                .flatMap(map -> map.entrySet().stream())
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
-        List<String> errors = new ArrayList<>();
-        rafthttp.setExecutionExceptionHandler((failure, command, ignored) -> {
-            if (!(failure instanceof ValidationException wrong)) {
-                throw failure;
-            }
-            errors.addAll(wrong.errors());
-            return CommandLine.ExitCode.USAGE;
-        });
-
-        assertThat(rafthttp.execute("sidecar")).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(errors.removeIf(line -> line.startsWith("--log-format"))).isTrue();
-        return errors;
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8);
+        Commands.run(new String[] {"sidecar"}, environment, System.out, err, List.of(new DryRun()));
+        return errors.toString(StandardCharsets.UTF_8).lines().filter(line -> !line.contains(": warning: ")).toList();
     }
 
     @ParameterizedTest

@@ -39,7 +39,7 @@ class NodeRulesIT {
                 "--initial-cluster=" + cluster,
                 "--listen-node=" + urls.get(3),
                 "--entries=5200",
-                "--patience=20s");
+                "--timeout=20s");
         try (ChildProcess verification =
                 Jvm.rafthttp(List.of("-Xmx128m"), verifyNode).start(directory.resolve("report"))) {
             // Closed when it has failed, as its command does.

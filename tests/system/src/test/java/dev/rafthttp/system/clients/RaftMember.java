@@ -103,7 +103,7 @@ final class RaftMember implements AutoCloseable {
                 "--member-id=" + id,
                 "--cluster-id=1",
                 "--listen-node=" + toNode,
-                "--patience=30s",
+                "--timeout=30s",
                 "--entries=1200"));
         members.forEach(member -> options.add("--peer=" + member.id + "=" + member.peers));
         sidecar = Jvm.rafthttp(List.of("-Xmx128m"), options).start(folder.resolve("verify-node.log"));

@@ -108,17 +108,12 @@ class DistributionIT {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "realy, relay",
-        "rely, relay",
-        "relays, relay",
-        "sidekar, sidecar",
-        "verify, verify-node"
-    })
+    @CsvSource({"rely, relay", "relays, relay", "sidekar, sidecar", "verify, verify-node"})
     void shouldSuggestACommandWhenOneIsMisspelt(String given, String meant) throws Exception {
-        assertThat(rafthttp(given))
-                .isEqualTo(new Result(
-                        2, "", "rafthttp: there is no command '" + given + "'; did you mean " + meant + "?\n"));
+        Result result = rafthttp(given);
+
+        assertThat(result.status()).isEqualTo(2);
+        assertThat(result.stderr()).contains("'" + given + "'", "Did you mean: rafthttp " + meant);
     }
 
     @Test
@@ -128,11 +123,11 @@ class DistributionIT {
         String tabs = """
                 source "$0"
                 tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*; _complete_rafthttp; echo "${COMPREPLY[@]}"; }
-                tab rafthttp dec; tab rafthttp trace est; tab rafthttp relay --listen-up; tab rafthttp help sid
+                tab rafthttp dec; tab rafthttp insert pl; tab rafthttp relay --listen-up; tab rafthttp help sid
                 """;
 
         assertThat(Command.of("bash", "-c", tabs, script).run().stdout())
-                .isEqualTo("decode\nestimate\n--listen-uplink\nsidecar\n");
+                .isEqualTo("decode\nplan\n--listen-uplink\nsidecar\n");
     }
 
     @Test

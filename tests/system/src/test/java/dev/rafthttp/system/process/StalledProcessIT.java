@@ -40,8 +40,10 @@ class StalledProcessIT extends SidecarFixture {
         sidecar.awaitHealthy(nodeA);
         awaitStreams();
 
-        await().atMost(PATIENCE)
-                .until(() -> !get(nodeA.resolve("/metrics")).body().contains("rafthttp_log_dropped_lines_total 0.0"));
+        // Each of these requests logs hundreds of lines, which fills the pipe and then the log's queue.
+        for (int i = 0; i < 100; i++) {
+            assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
+        }
         postUntilReceived(frames(1, 1));
 
         // Process.destroy would close the pipes, and so free the writer.

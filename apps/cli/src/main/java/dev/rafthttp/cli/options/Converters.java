@@ -1,0 +1,148 @@
+package dev.rafthttp.cli.options;
+
+import dev.rafthttp.Checksums;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.Durations;
+import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.protocol.SidecarAddress;
+import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.tls.TlsVersion;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.ITypeConverter;
+
+/**
+ * Converts the text of options to their types. A converter throws {@link IllegalArgumentException} with what it
+ * expected; {@link Commands} adds the option and the value.
+ */
+public final class Converters {
+    private static final String ID = "1 to 16 hexadecimal digits, such as 8e9e05c52164694d";
+
+    private Converters() {}
+
+    /** Registers the converters of types that have only one syntax. A {@link URI} is a peer URL by default. */
+    static void register(CommandLine line) {
+        line.registerConverter(Duration.class, Durations::parse)
+                .registerConverter(URI.class, Converters::peerUrl)
+                .registerConverter(NamedUrls.class, NamedUrls::parse)
+                .registerConverter(MemberId.class, Converters::memberId)
+                .registerConverter(ClusterId.class, text -> parse(text, ClusterId::parse, ID))
+                .registerConverter(ServerVersion.class, text -> parse(text, ServerVersion::parse, "MAJOR.MINOR.PATCH"))
+                .registerConverter(TlsVersion.class, text -> parse(text, TlsVersion::parse, "TLS1.2 or TLS1.3"))
+                .registerConverter(MessageType.class, text -> parse(text, MessageType::valueOf, "a type such as MsgApp"))
+                .registerConverter(TokenFile.class, text -> read(text, TokenFile::read))
+                .registerConverter(TrustedCa.class, text -> read(text, TrustedCa::read))
+                .registerConverter(Dialect.class, choice(Dialect.values()))
+                .registerConverter(Checksums.class, choice(Checksums.values()))
+                .registerConverter(TransportOptions.Codec.class, choice(TransportOptions.Codec.values()))
+                .registerConverter(Logs.Format.class, choice(Logs.Format.values()))
+                .registerConverter(Logs.Threshold.class, choice(Logs.Threshold.values()));
+    }
+
+    /** Parses a hexadecimal member ID. */
+    public static MemberId memberId(String text) {
+        return parse(text, MemberId::parse, ID);
+    }
+
+    static URI peerUrl(String text) {
+        try {
+            return HttpUrl.parsePeer(text.strip());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("expected " + HttpUrl.EXPECTED_OF_PEER + "; " + e.getMessage(), e);
+        }
+    }
+
+    /** Applies a parser, and replaces its error, which may quote the value. */
+    public static <T> T parse(String text, Function<String, T> parser, String expected) {
+        try {
+            return parser.apply(text.strip());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("expected " + expected, e);
+        }
+    }
+
+    /** Converts the name of a constant, in either case. */
+    public static <E extends Enum<E>> ITypeConverter<E> choice(E[] constants) {
+        return text -> Stream.of(constants)
+                .filter(constant -> constant.name().equalsIgnoreCase(text))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(Stream.of(constants)
+                        .map(constant -> constant.name().toLowerCase(Locale.ROOT))
+                        .collect(Collectors.joining(", ", "expected one of ", ""))));
+    }
+
+    private interface FileReader<T> {
+        T read(Path file) throws IOException;
+    }
+
+    private static <T> T read(String name, FileReader<T> reader) {
+        try {
+            return reader.read(Path.of(name));
+        } catch (IOException e) {
+            throw new IllegalArgumentException(reason(e), e);
+        }
+    }
+
+    /** Why a file cannot be read. The message of the two most common exceptions is only the file's name. */
+    static String reason(IOException failure) {
+        if (failure instanceof NoSuchFileException) {
+            return "no such file";
+        }
+        return failure instanceof AccessDeniedException ? "permission denied" : String.valueOf(failure.getMessage());
+    }
+
+    /** A number of bytes, optionally with a binary unit. */
+    public static final class Size implements ITypeConverter<Long> {
+        private static final Pattern SIZE = Pattern.compile("(\\d{1,18})(|KiB|MiB|GiB|TiB)");
+        private static final List<String> UNITS = List.of("", "KiB", "MiB", "GiB", "TiB");
+
+        @Override
+        public Long convert(String text) {
+            Matcher size = SIZE.matcher(text.strip());
+            if (!size.matches()) {
+                throw new IllegalArgumentException("expected bytes, or a whole number with KiB, MiB, GiB or TiB");
+            }
+            long number = Long.parseLong(size.group(1));
+            int shift = 10 * UNITS.indexOf(size.group(2));
+            if (number > Long.MAX_VALUE >> shift) {
+                throw new IllegalArgumentException("expected at most " + Long.MAX_VALUE + " bytes");
+            }
+            return number << shift;
+        }
+    }
+
+    /** The address of a sidecar's or relay's HTTP API. */
+    public static final class ApiAddress implements ITypeConverter<URI> {
+        @Override
+        public URI convert(String text) {
+            return text.startsWith(SidecarAddress.UNIX + ":")
+                    ? parse(text, SidecarAddress::unix, SidecarAddress.EXPECTED_UNIX)
+                    : peerUrl(text);
+        }
+    }
+
+    /** Any URL, for a setting that checks the form itself. */
+    static final class AnyUrl implements ITypeConverter<URI> {
+        @Override
+        public URI convert(String text) {
+            return parse(text, URI::create, "a URL, with special characters percent-encoded");
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package dev.rafthttp.cli.options;
+
+import dev.rafthttp.admin.config.Places;
+import java.net.URI;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** The URLs on which a command is going to listen, for rejecting duplicates and loops before anything is bound. */
+public final class Listeners {
+    private final Map<URI, String> options = new LinkedHashMap<>();
+
+    /** Adds a URL, and rejects it if its address has been added before. */
+    public void add(String option, URI url) {
+        options.forEach((other, otherOption) -> {
+            if (url.getRawAuthority() != null && url.getRawAuthority().equals(other.getRawAuthority())) {
+                throw OptionException.because(option, url, "this address is already used by " + otherOption);
+            }
+        });
+        options.put(url, option);
+    }
+
+    /** Rejects a URL to be dialed if it leads back to this process. */
+    public void checkNoLoop(String option, URI url) {
+        options.forEach((listener, listenerOption) -> {
+            if (Places.reaches(url, listener)) {
+                throw OptionException.because(
+                        option, url, "this process itself listens there, on " + listener + " of " + listenerOption);
+            }
+        });
+    }
+}

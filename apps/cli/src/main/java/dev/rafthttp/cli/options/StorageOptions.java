@@ -1,0 +1,44 @@
+package dev.rafthttp.cli.options;
+
+import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.admin.state.Folders;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options for the directories to which a sidecar or relay writes. */
+@Section("Storage")
+public class StorageOptions {
+    @Option(
+            names = Folders.STATE_DIR,
+            paramLabel = "DIR",
+            description = "Directory for changes made through the API. Default: ./ID.rafthttp/state for a sidecar,"
+                    + " ./ID.rafthttp/relay for a relay.")
+    private @Nullable Path stateDir;
+
+    @Option(
+            names = Folders.SNAPSHOT_DIR,
+            paramLabel = "DIR",
+            description = "Directory for received snapshot data. Default: ./ID.rafthttp/snapshots for a sidecar,"
+                    + " snapshots in --state-dir for a relay.")
+    private @Nullable Path snapshotDir;
+
+    @Option(
+            names = "--max-snapshot-dir-bytes",
+            paramLabel = "SIZE",
+            converter = Converters.Size.class,
+            description = "Quota for --snapshot-dir. With 0, a relay forwards snapshots without storing them."
+                    + " Default: leave 5% of the disk free, at most 1 GiB.")
+    private @Nullable Long quota;
+
+    /** The storage, with the command's defaults for options that are not given. */
+    public final Storage storage(Path defaultStateDir, UnaryOperator<Path> snapshotDirForStateDir) {
+        Path state = Objects.requireNonNullElse(stateDir, defaultStateDir);
+        return new Storage(
+                state,
+                Objects.requireNonNullElse(snapshotDir, snapshotDirForStateDir.apply(state)),
+                Objects.requireNonNullElse(quota, Storage.NO_QUOTA));
+    }
+}

@@ -1,0 +1,171 @@
+package dev.rafthttp.cli.options;
+
+import dev.rafthttp.Checksums;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.PeerEncoding;
+import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.zstd.ZstdCompression;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that are settings of the transport's builder, which validates them and has their defaults. */
+@Section("Transport")
+public final class TransportOptions {
+    public static final String PROXY_URL = "--peer-proxy-url";
+    public static final String COMPRESSION = "--peer-compression";
+    public static final String CHECKSUMS = "--peer-checksums";
+    public static final String SNAPSHOT_RATE = "--snapshot-rate";
+
+    private static final String UNREACHABLE_TIMEOUT = "--peer-unreachable-timeout";
+    private static final String PROXIED_STREAM_AGE = "--peer-proxied-stream-age";
+    private static final String SNAPSHOT_TIMEOUT = "--peer-snapshot-timeout";
+    private static final String SLOW_DELAY = "--slow-delay";
+    private static final String MAX_MESSAGE_BYTES = "--max-message-bytes";
+    private static final String MAX_POST_BYTES = "--max-post-bytes";
+    private static final String SHUTDOWN_GRACE = "--shutdown-grace";
+
+    /** The values of {@code --peer-compression}. */
+    public enum Codec {
+        NONE,
+        ZSTD
+    }
+
+    @Option(
+            names = COMPRESSION,
+            paramLabel = "CODEC",
+            defaultValue = "none",
+            description = "Compression of streams and snapshots: none or zstd. Used if both ends enable it."
+                    + " Compressed sizes can leak information, even with TLS.")
+    public Codec compression = Codec.NONE;
+
+    @Option(
+            names = CHECKSUMS,
+            paramLabel = "WHEN",
+            defaultValue = "auto",
+            description = "When to request checksums: on, off, or auto for connections without TLS. Used if either"
+                    + " end requests them.")
+    public Checksums checksums = Checksums.AUTO;
+
+    @Option(
+            names = PROXY_URL,
+            paramLabel = "URL",
+            converter = Converters.AnyUrl.class,
+            description = "Forward proxy through which peers are reached with CONNECT, as http://HOST:PORT."
+                    + " HTTP_PROXY and HTTPS_PROXY are ignored.")
+    private @Nullable URI proxy;
+
+    @Option(
+            names = PROXIED_STREAM_AGE,
+            paramLabel = "DURATION",
+            description = "Maximum age of a stream through an HTTP proxy. Set it below the proxy's request timeout."
+                    + " Default: 25s.")
+    private @Nullable Duration proxiedStreamAge;
+
+    @Option(
+            names = UNREACHABLE_TIMEOUT,
+            paramLabel = "DURATION",
+            description = "Silence after which a peer is reported as unreachable. Raising it also extends the"
+                    + " timeouts for dialing and for closing a silent stream. Default: 1.5s.")
+    private @Nullable Duration unreachableTimeout;
+
+    @Option(
+            names = SLOW_DELAY,
+            paramLabel = "DURATION",
+            description = "Latency above a peer's usual one at which it is reported as slow. Default: 40ms.")
+    private @Nullable Duration slowDelay;
+
+    @Option(
+            names = SNAPSHOT_TIMEOUT,
+            paramLabel = "DURATION",
+            description = "Time without progress after which a snapshot transfer fails. Default: 30s.")
+    private @Nullable Duration snapshotTimeout;
+
+    @Option(
+            names = SNAPSHOT_RATE,
+            paramLabel = "SIZE",
+            converter = Converters.Size.class,
+            description = "Rate limit for all outgoing snapshots, per second; at least 32KiB. Default: 0, no limit.")
+    public @Nullable Long snapshotRate;
+
+    @Option(
+            names = MAX_MESSAGE_BYTES,
+            paramLabel = "SIZE",
+            converter = Converters.Size.class,
+            description = "Maximum size of a message on a stream. Default: 1/8 of the heap, at most 512MiB.")
+    private @Nullable Long maxMessageBytes;
+
+    @Option(
+            names = MAX_POST_BYTES,
+            paramLabel = "SIZE",
+            converter = Converters.Size.class,
+            description = "Maximum size of a posted message, excluding snapshot data. Default: 1/16 of the heap, at"
+                    + " most 64MiB.")
+    private @Nullable Long maxPostBytes;
+
+    @Option(
+            names = SHUTDOWN_GRACE,
+            paramLabel = "DURATION",
+            defaultValue = "5s",
+            description = "Time that messages and requests in progress may take during shutdown.")
+    private Duration grace = Duration.ZERO;
+
+    /** The validated settings, except for the forward proxy, which a relay uses only for some of its transports. */
+    public TransportSettings settings() {
+        applyTo(scratchBuilder());
+        return TransportSettings.DEFAULT
+                .withEncoding(new PeerEncoding(checksums, loadCompression()))
+                .with(this::applyTo);
+    }
+
+    /** The validated forward proxy. */
+    public Optional<URI> forwardProxy() {
+        set(PROXY_URL, proxy, scratchBuilder()::forwardProxy);
+        return Optional.ofNullable(proxy);
+    }
+
+    public Duration grace() {
+        return grace;
+    }
+
+    private void applyTo(JettyRaftTransport.Builder builder) {
+        set(PROXIED_STREAM_AGE, proxiedStreamAge, builder::proxiedStreamAge);
+        set(UNREACHABLE_TIMEOUT, unreachableTimeout, builder::unreachableTimeout);
+        set(SLOW_DELAY, slowDelay, builder::slowDelay);
+        set(SNAPSHOT_TIMEOUT, snapshotTimeout, builder::snapshotTimeout);
+        set(SNAPSHOT_RATE, snapshotRate, builder::snapshotRate);
+        set(MAX_MESSAGE_BYTES, maxMessageBytes, builder::maxMessageBytes);
+        set(MAX_POST_BYTES, maxPostBytes, builder::maxPostBytes);
+        set(SHUTDOWN_GRACE, grace, builder::closeTimeout);
+    }
+
+    private Optional<Compression> loadCompression() {
+        try {
+            return compression == Codec.ZSTD ? Optional.of(new ZstdCompression()) : Optional.empty();
+        } catch (IllegalStateException e) {
+            throw OptionException.because(COMPRESSION, "zstd", e.getMessage());
+        }
+    }
+
+    /** A builder that only validates values, before the command has created or bound anything. */
+    public static JettyRaftTransport.Builder scratchBuilder() {
+        return JettyRaftTransport.builder(new MemberId(1), new ClusterId(1));
+    }
+
+    /** Gives an option's value, if it has one, to a builder's method, and attributes a rejection to the option. */
+    public static <T> void set(String option, @Nullable T value, Consumer<T> setting) {
+        try {
+            if (value != null) {
+                setting.accept(value);
+            }
+        } catch (IllegalArgumentException e) {
+            throw OptionException.rejected(option, e);
+        }
+    }
+}

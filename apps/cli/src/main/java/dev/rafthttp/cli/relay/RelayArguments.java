@@ -1,0 +1,359 @@
+package dev.rafthttp.cli.relay;
+
+import static dev.rafthttp.cli.options.ClusterOptions.INITIAL_CLUSTER;
+import static dev.rafthttp.cli.options.OptionException.requires;
+
+import dev.rafthttp.Checksums;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.admin.state.Folders;
+import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.cli.options.ClusterOptions;
+import dev.rafthttp.cli.options.Converters;
+import dev.rafthttp.cli.options.ExperimentOptions;
+import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.NamedUrls;
+import dev.rafthttp.cli.options.OptionException;
+import dev.rafthttp.cli.options.PeerTlsOptions;
+import dev.rafthttp.cli.options.Section;
+import dev.rafthttp.cli.options.StorageOptions;
+import dev.rafthttp.cli.options.TransportOptions;
+import dev.rafthttp.relay.Identity;
+import dev.rafthttp.relay.IdentityLookup;
+import dev.rafthttp.relay.RelayOptions;
+import dev.rafthttp.relay.discovery.DiscoveryOptions;
+import dev.rafthttp.relay.discovery.MemberList;
+import dev.rafthttp.relay.forwarding.PeerPaths;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command-line options of a relay. */
+final class RelayArguments {
+    static final String TARGET_PORT_OFFSET = "--target-port-offset";
+    static final String TARGETS = "--targets";
+    static final String LOCAL = "--local";
+    static final String LISTEN_UPLINK = "--listen-uplink";
+    static final String UPLINKS = "--uplinks";
+
+    private static final String FOLLOW_MEMBERS = "--follow-members";
+    private static final String MEMBER_IDS = "--member-ids";
+    private static final String CLUSTER_ID = "--cluster-id";
+    private static final String FORWARD_PATHS = "--forward-paths";
+
+    @Mixin
+    private final Cluster cluster = new Cluster();
+
+    @Mixin
+    private final Routes routes = new Routes();
+
+    @Mixin
+    private final ApiOptions api = new ApiOptions();
+
+    @Mixin
+    private final StorageOptions directories = new StorageOptions();
+
+    @Mixin
+    private final PeerTlsOptions peerTls = new PeerTlsOptions();
+
+    @Mixin
+    private final TransportOptions transport = new TransportOptions();
+
+    @Mixin
+    private final ExperimentOptions testing = new ExperimentOptions();
+
+    private static final class Cluster extends ClusterOptions {
+        @Option(
+                names = CLUSTER_ID,
+                paramLabel = "HEX",
+                description = "ID of the cluster. Default: derived from --initial-cluster, or learned from a target.")
+        @Nullable ClusterId id;
+
+        @Option(
+                names = MEMBER_IDS,
+                paramLabel = "NAME=HEX,...",
+                split = "\\s*,\\s*",
+                description = "IDs of members that joined later, and so cannot be derived. Requires --cluster-id.")
+        Map<String, MemberId> memberIds = new LinkedHashMap<>();
+
+        @Option(
+                names = FOLLOW_MEMBERS,
+                arity = "0..1",
+                defaultValue = "true",
+                fallbackValue = "true",
+                description = "Follow etcd's membership. With --follow-members=false, only the API changes members.")
+        boolean follows;
+    }
+
+    @Section("Routing")
+    private static final class Routes {
+        @Option(
+                names = TARGETS,
+                paramLabel = "NAME=URL,...",
+                description = "URLs on which the etcd members listen; with --local, only that member's. Of several"
+                        + " URLs for a name, the one that responds is used.")
+        NamedUrls targets = NamedUrls.NONE;
+
+        @Option(
+                names = TARGET_PORT_OFFSET,
+                paramLabel = "N",
+                converter = PortOffset.class,
+                description = "Also look for each member at its advertised URL with N added to the port.")
+        @Nullable Integer portOffset;
+
+        @Option(
+                names = LOCAL,
+                paramLabel = "NAME",
+                description = "Name or ID of the member beside which this relay runs. Default: one relay for all.")
+        @Nullable String local;
+
+        @Option(names = LISTEN_UPLINK, paramLabel = "URL", description = "URL to listen on for other relays, with --local.")
+        @Nullable URI listenUplink;
+
+        @Option(
+                names = UPLINKS,
+                paramLabel = "NAME=URL,...",
+                description = "The --listen-uplink of each other member's relay, by name or ID, with --local.")
+        NamedUrls uplinks = NamedUrls.NONE;
+
+        @Option(
+                names = FORWARD_PATHS,
+                paramLabel = "METHOD:PATH,...",
+                split = "\\s*,\\s*",
+                description = "Requests to forward besides those of etcd members, such as GET:/debug/pprof/*.")
+        List<String> forwardPaths = new ArrayList<>();
+    }
+
+    static final class PortOffset implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            int offset = text.matches("[+-]?\\d{1,5}") ? Integer.parseInt(text) : 0;
+            int max = DiscoveryOptions.MAX_PORT - 1;
+            if (offset == 0 || Math.abs(offset) > max) {
+                throw new IllegalArgumentException("expected a number from -" + max + " to " + max + ", and not 0");
+            }
+            return offset;
+        }
+    }
+
+    /**
+     * The validated options. Some depend on the cluster's identity, which may have to be looked up first.
+     *
+     * @param derived the identity that follows from {@code --initial-cluster}; empty without that option
+     */
+    record Plan(
+            Optional<Identity> derived,
+            IdentityLookup lookup,
+            Duration grace,
+            Function<Identity, RelayOptions> options) {}
+
+    /** @throws OptionException at the first error */
+    Plan plan() {
+        checkMode();
+        if (cluster.initialCluster.isEmpty()) {
+            checkLookup();
+        }
+        Optional<Identity> derived = cluster.initialCluster.isEmpty() ? Optional.empty() : Optional.of(identity());
+        ApiSettings apiSettings = api.settings();
+        checkAddresses(apiSettings.listen());
+        boolean listensPlain = listeners().values().stream().allMatch(PeerTlsOptions::arePlain);
+        Optional<PeerTls> tls = tls(listensPlain);
+        Optional<URI> proxy = transport.forwardProxy();
+        TransportSettings settings = transport.settings();
+        PeerPaths paths = paths();
+        Optional<String> local = Optional.ofNullable(routes.local);
+        String owner = derived.map(known -> known.local().map(MemberId::toString).orElse(known.cluster().toString()))
+                .orElse(local.orElse("cluster"));
+        Storage storage = directories.storage(Folders.usual(owner, "relay"), state -> state.resolve("snapshots"));
+        DiscoveryOptions discovery = discovery();
+        return new Plan(
+                derived,
+                new IdentityLookup(discovery, local, Optional.ofNullable(cluster.id), tls, proxy, storage.stateDir()),
+                transport.grace(),
+                identity -> new RelayOptions(
+                        new Topology(
+                                identity.cluster(),
+                                identity.local(),
+                                Optional.ofNullable(routes.listenUplink),
+                                tls,
+                                paths,
+                                listensPlain,
+                                proxy),
+                        identity.members(),
+                        Optional.of(discovery).filter(any -> cluster.follows),
+                        identity.list(),
+                        apiSettings,
+                        transport.grace(),
+                        storage,
+                        settings,
+                        testing.experiment()));
+    }
+
+    /** Uplinks, and what applies only to them, exist only beside a member. */
+    private void checkMode() {
+        boolean isLocal = routes.local != null;
+        requires(UPLINKS, !routes.uplinks.isEmpty(), LOCAL, isLocal);
+        requires(LISTEN_UPLINK, routes.listenUplink != null, LOCAL, isLocal);
+        requires(TransportOptions.SNAPSHOT_RATE, transport.snapshotRate != null, LOCAL, isLocal);
+        requires(TransportOptions.COMPRESSION, transport.compression != TransportOptions.Codec.NONE, LOCAL, isLocal);
+        requires(TransportOptions.CHECKSUMS + " on", transport.checksums == Checksums.ON, LOCAL, isLocal);
+        if (routes.local != null && !cluster.initialCluster.isEmpty()) {
+            cluster.checkName(LOCAL, routes.local);
+        }
+        requires(LOCAL, isLocal, LISTEN_UPLINK, routes.listenUplink != null);
+        routes.uplinks.byName().forEach((name, urls) -> {
+            if (urls.size() > 1) {
+                throw OptionException.invalid(UPLINKS, name, "one URL for each name");
+            }
+        });
+    }
+
+    /** Without {@code --initial-cluster}, the relay needs a member to ask. */
+    private void checkLookup() {
+        requires(FOLLOW_MEMBERS + "=false", !cluster.follows, INITIAL_CLUSTER, false);
+        requires(MEMBER_IDS, !cluster.memberIds.isEmpty(), INITIAL_CLUSTER, false);
+        String local = routes.local;
+        if (local != null && MemberList.name(local).isEmpty()) {
+            throw OptionException.invalid(LOCAL, local, "the name or ID of a member");
+        }
+        for (String name : routes.targets.names()) {
+            if (local != null && !name.equals(local)) {
+                throw OptionException.invalid(TARGETS, name, "only the member in " + LOCAL + ", " + local);
+            }
+        }
+        if (routes.targets.isEmpty() && (routes.uplinks.isEmpty() || routes.portOffset == null)) {
+            throw OptionException.missing(
+                    TARGETS, "NAME=URL of a running member, or " + INITIAL_CLUSTER + " for a new cluster");
+        }
+    }
+
+    private Identity identity() {
+        routes.targets.names().forEach(name -> cluster.checkName(TARGETS, name));
+        routes.uplinks.names().forEach(name -> cluster.checkName(UPLINKS, name));
+        cluster.memberIds.keySet().forEach(name -> cluster.checkName(MEMBER_IDS, name));
+        requires(MEMBER_IDS, !cluster.memberIds.isEmpty(), CLUSTER_ID, cluster.id != null);
+        Map<String, MemberId> ids = cluster.derivedIds();
+        ids.putAll(cluster.memberIds);
+        cluster.memberIds.forEach((name, id) -> {
+            if (Collections.frequency(ids.values(), id) > 1) {
+                throw OptionException.because(MEMBER_IDS, name + "=" + id, "another member has this ID");
+            }
+        });
+        List<RelayMember> members = new ArrayList<>();
+        ids.forEach((name, id) -> members.add(new RelayMember(id, name, cluster.initialCluster.of(name), nextHop(name))));
+        return new Identity(
+                cluster.id != null ? cluster.id : ClusterIdentity.clusterId(ids.values()),
+                Optional.ofNullable(routes.local).map(ids::get),
+                members,
+                Optional.empty());
+    }
+
+    private boolean isDirect(String name) {
+        return routes.local == null || routes.local.equals(name);
+    }
+
+    /** Where the relay first looks for a member of {@code --initial-cluster}. */
+    private URI nextHop(String name) {
+        List<URI> given = (isDirect(name) ? routes.targets : routes.uplinks).of(name);
+        if (!given.isEmpty()) {
+            return given.get(0);
+        }
+        Integer offset = routes.portOffset;
+        if (offset == null || !isDirect(name)) {
+            throw OptionException.missing((isDirect(name) ? TARGETS : UPLINKS) + " of " + name, name + "=URL");
+        }
+        List<URI> advertised = cluster.initialCluster.of(name);
+        return advertised.stream()
+                .flatMap(url -> DiscoveryOptions.shifted(url, offset).stream())
+                .findFirst()
+                .orElseThrow(() -> OptionException.invalid(
+                        TARGET_PORT_OFFSET,
+                        offset,
+                        "one that gives " + advertised + " a port from 1 to " + DiscoveryOptions.MAX_PORT));
+    }
+
+    private void checkAddresses(URI apiUrl) {
+        Listeners listeners = new Listeners();
+        listeners.add(ApiOptions.LISTEN_NODE, apiUrl);
+        if (routes.listenUplink != null) {
+            listeners.add(LISTEN_UPLINK, routes.listenUplink);
+        }
+        cluster.initialCluster.byName().forEach((name, urls) -> {
+            if (!name.equals(routes.local)) {
+                urls.forEach(url -> listeners.add(INITIAL_CLUSTER, url));
+            }
+        });
+        routes.targets.all().forEach(url -> listeners.checkNoLoop(TARGETS, url));
+        routes.uplinks.all().forEach(url -> listeners.checkNoLoop(UPLINKS, url));
+        cluster.initialCluster.names().stream()
+                .filter(name -> isDirect(name) && routes.targets.of(name).isEmpty())
+                .forEach(name -> listeners.checkNoLoop(TARGET_PORT_OFFSET, nextHop(name)));
+    }
+
+    /** The URLs whose scheme the frontends have, by option. If the relay has no URL yet, these are the targets. */
+    private Map<String, List<URI>> listeners() {
+        if (cluster.initialCluster.isEmpty() && routes.listenUplink == null) {
+            return Map.of(TARGETS, routes.targets.all());
+        }
+        Map<String, List<URI>> urls = new LinkedHashMap<>();
+        urls.put(INITIAL_CLUSTER, cluster.initialCluster.all());
+        urls.put(LISTEN_UPLINK, Stream.ofNullable(routes.listenUplink).toList());
+        return urls;
+    }
+
+    /** Next hops have the scheme of the listeners, unless TLS is only for dialing. The relay supplies member names. */
+    private Optional<PeerTls> tls(boolean listensPlain) {
+        List<URI> nextHops = Stream.concat(routes.targets.all().stream(), routes.uplinks.all().stream())
+                .toList();
+        Optional<PeerTls> tls = peerTls.settings(listeners(), nextHops, MemberId::toString);
+        if (tls.isEmpty() || !listensPlain) {
+            String scheme = tls.isPresent() ? "https" : "http";
+            String expected = tls.isPresent()
+                    ? "https, because " + PeerTlsOptions.CERT_FILE + " is set"
+                    : "http, or " + PeerTlsOptions.TRUSTED_CA_FILE;
+            PeerTlsOptions.checkScheme(TARGETS, routes.targets.all(), scheme, expected);
+            PeerTlsOptions.checkScheme(UPLINKS, routes.uplinks.all(), scheme, expected);
+        }
+        return tls;
+    }
+
+    private PeerPaths paths() {
+        PeerPaths paths = PeerPaths.ETCD;
+        for (String rule : routes.forwardPaths) {
+            PeerPaths before = paths;
+            paths = OptionException.convert(
+                    FORWARD_PATHS, rule, text -> Converters.parse(text, before::with, PeerPaths.EXPECTED));
+        }
+        return paths;
+    }
+
+    private DiscoveryOptions discovery() {
+        Map<String, URI> uplinks = new LinkedHashMap<>();
+        routes.uplinks.byName().forEach((name, urls) -> uplinks.put(name, urls.get(0)));
+        return new DiscoveryOptions(
+                cluster.initialCluster.byName(),
+                routes.targets.byName(),
+                routes.portOffset == null ? OptionalInt.empty() : OptionalInt.of(routes.portOffset),
+                uplinks,
+                DiscoveryOptions.INTERVAL);
+    }
+}

@@ -1,0 +1,299 @@
+package dev.rafthttp.cli.sidecar;
+
+import static dev.rafthttp.cli.options.OptionException.excludes;
+import static dev.rafthttp.cli.options.OptionException.requires;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.ClusterIdentity;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.admin.state.Folders;
+import dev.rafthttp.cli.options.ApiOptions;
+import dev.rafthttp.cli.options.Converters;
+import dev.rafthttp.cli.options.ExperimentOptions;
+import dev.rafthttp.cli.options.Listeners;
+import dev.rafthttp.cli.options.MemberOptions;
+import dev.rafthttp.cli.options.NamedUrls;
+import dev.rafthttp.cli.options.OptionException;
+import dev.rafthttp.cli.options.PeerTlsOptions;
+import dev.rafthttp.cli.options.StorageOptions;
+import dev.rafthttp.cli.options.TransportOptions;
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.sidecar.messages.MemberNames;
+import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.sidecar.snapshots.SourceDirectory;
+import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.eclipse.jetty.util.HostPort;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command-line options of a sidecar, which {@code sidecar} and {@code verify-node} share. */
+public final class SidecarArguments {
+    private static final String MEMBER_ID = "--member-id";
+    private static final String CLUSTER_ID = "--cluster-id";
+    private static final String PEER = "--peer";
+    private static final String LISTEN_PEER_URLS = "--listen-peer-urls";
+    private static final String SERVER_VERSION = "--server-version";
+    private static final String CALLBACK_URL = "--callback-url";
+    private static final String NODE_TRUSTED_CA_FILE = "--node-trusted-ca-file";
+
+    @Mixin
+    private final Member member = new Member();
+
+    @Mixin
+    private final Node node = new Node();
+
+    @Mixin
+    private final Directories directories = new Directories();
+
+    @Mixin
+    private final PeerTlsOptions peerTls = new PeerTlsOptions();
+
+    @Mixin
+    private final TransportOptions transport = new TransportOptions();
+
+    @Mixin
+    private final ExperimentOptions testing = new ExperimentOptions();
+
+    private static final class Member extends MemberOptions {
+        @Option(
+                names = MEMBER_ID,
+                paramLabel = "HEX",
+                description = "ID of this member. With --cluster-id and --peer, replaces --name and --initial-cluster.")
+        @Nullable MemberId id;
+
+        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "ID of the cluster, with --member-id.")
+        @Nullable ClusterId clusterId;
+
+        @Option(
+                names = PEER,
+                paramLabel = "HEX=URL,...",
+                description = "ID and peer URLs of a member, with --member-id. Repeat it for each, including this one.")
+        List<NamedUrls> peers = new ArrayList<>();
+
+        @Option(
+                names = LISTEN_PEER_URLS,
+                paramLabel = "URL,...",
+                split = ",",
+                description = "URLs to listen on for peer traffic. Default: this member's advertised URLs.")
+        List<URI> listen = new ArrayList<>();
+
+        @Option(
+                names = "--peer-dialect",
+                paramLabel = "DIALECT",
+                defaultValue = "push",
+                description = "Protocol of the peers: push for sidecars and the library, etcd for etcd members.")
+        Dialect dialect = Dialect.PUSH;
+
+        @Option(
+                names = SERVER_VERSION,
+                paramLabel = "VERSION",
+                defaultValue = "3.6.0",
+                description = "etcd version to announce. Among etcd members, use theirs.")
+        ServerVersion version = ServerVersion.DEFAULT;
+    }
+
+    private static final class Node extends ApiOptions {
+        @Option(
+                names = CALLBACK_URL,
+                paramLabel = "URL",
+                converter = CallbackUrl.class,
+                description = "URL to post received messages to. Default: the node reads them from GET /v1/messages.")
+        @Nullable URI callback;
+
+        @Option(
+                names = NODE_TRUSTED_CA_FILE,
+                paramLabel = "FILE",
+                description = "Path to the CA of an https --callback-url, in PEM. Default: the JVM's trust store.")
+        @Nullable TrustedCa callbackCa;
+
+        @Option(
+                names = "--deliver-unknown-types",
+                arity = "0..1",
+                fallbackValue = "true",
+                description = "Deliver messages whose type is not in raft.proto, instead of dropping them.")
+        boolean unknownTypes;
+    }
+
+    private static final class Directories extends StorageOptions {
+        @Option(
+                names = SourceDirectory.OPTION,
+                paramLabel = "DIR",
+                description = "Directory whose files the node may name as snapshot data, instead of posting them.")
+        @Nullable Path snapshotSourceDir;
+    }
+
+    static final class CallbackUrl implements ITypeConverter<URI> {
+        @Override
+        public URI convert(String text) {
+            return Converters.parse(text, CallbackUrl::parse, "http(s)://HOST:PORT/PATH");
+        }
+
+        private static URI parse(String text) {
+            URI url = URI.create(text);
+            String scheme = String.valueOf(url.getScheme()).toLowerCase(Locale.ROOT);
+            String authority = Objects.requireNonNullElse(url.getRawAuthority(), "");
+            if (!scheme.matches("https?") || authority.contains("@") || !new HostPort(authority).hasHost()) {
+                throw new IllegalArgumentException();
+            }
+            return URI.create(scheme + text.substring(scheme.length()));
+        }
+    }
+
+    /**
+     * Checks the options against each other.
+     *
+     * @throws OptionException at the first error
+     */
+    public SidecarOptions options() {
+        SidecarOptions.Cluster cluster = hasIds() ? clusterByIds() : clusterByNames();
+        TransportOptions.set(SERVER_VERSION, member.version, TransportOptions.scratchBuilder()::serverVersion);
+        ApiSettings api = node.settings();
+        Listeners listeners = new Listeners();
+        listeners.add(ApiOptions.LISTEN_NODE, api.listen());
+        cluster.self().listen().forEach(url -> listeners.add(listenOption(), url));
+        MemberId self = cluster.self().id();
+        return new SidecarOptions(
+                cluster,
+                transportSettings(cluster),
+                api,
+                callback(listeners),
+                directories.storage(Folders.usual(self, "state"), state -> Folders.usual(self, "snapshots")),
+                Optional.ofNullable(directories.snapshotSourceDir),
+                transport.grace(),
+                testing.experiment());
+    }
+
+    /** Rejects the options that only work with real peers. */
+    public void checkPlainAndDirect(String command) {
+        excludes(TransportOptions.PROXY_URL, transport.forwardProxy().isPresent(), command, true);
+        excludes("peer TLS", tls(options().cluster()).isPresent(), command, true);
+    }
+
+    /** The option from which the URLs to listen on for peers come. */
+    String listenOption() {
+        if (!member.listen.isEmpty()) {
+            return LISTEN_PEER_URLS;
+        }
+        return hasIds() ? PEER : MemberOptions.INITIAL_CLUSTER;
+    }
+
+    private boolean hasIds() {
+        return member.id != null || member.clusterId != null || !member.peers.isEmpty();
+    }
+
+    private SidecarOptions.Cluster clusterByNames() {
+        if (member.name == null && member.initialCluster.isEmpty()) {
+            throw OptionException.missing(
+                    "the member", "--name and --initial-cluster, or --member-id, --cluster-id and --peer");
+        }
+        MemberId self = member.derivedId();
+        Map<MemberId, List<URI>> urls = new LinkedHashMap<>();
+        Map<MemberId, String> names = new HashMap<>();
+        member.derivedIds().forEach((name, id) -> {
+            urls.put(id, member.initialCluster.of(name));
+            names.put(id, name);
+        });
+        return cluster(ClusterIdentity.clusterId(urls.keySet()), self, urls, names);
+    }
+
+    private SidecarOptions.Cluster clusterByIds() {
+        String ids = MEMBER_ID + ", " + CLUSTER_ID + " or " + PEER;
+        excludes(MemberOptions.NAME, member.name != null, ids, true);
+        excludes(MemberOptions.INITIAL_CLUSTER, !member.initialCluster.isEmpty(), ids, true);
+        if (member.id == null || member.clusterId == null) {
+            throw OptionException.missing(member.id == null ? MEMBER_ID : CLUSTER_ID, "a hexadecimal ID");
+        }
+        Map<MemberId, List<URI>> urls = peerUrls();
+        if (!urls.containsKey(member.id) && member.listen.isEmpty()) {
+            throw OptionException.because(
+                    MEMBER_ID,
+                    member.id,
+                    "no " + PEER + " has this ID (they have " + urls.keySet() + "); correct it, or add " + PEER + " "
+                            + member.id + "=URL");
+        }
+        return cluster(member.clusterId, member.id, urls, Map.of());
+    }
+
+    /** An ID may be repeated for further URLs, but not in another spelling, which suggests that two were meant. */
+    private Map<MemberId, List<URI>> peerUrls() {
+        Map<MemberId, List<URI>> urls = new LinkedHashMap<>();
+        Map<MemberId, String> spellings = new HashMap<>();
+        for (NamedUrls peer : member.peers) {
+            for (String hex : peer.names()) {
+                MemberId id = OptionException.convert(PEER, hex, Converters::memberId);
+                if (!spellings.computeIfAbsent(id, any -> hex).equals(hex)) {
+                    throw OptionException.because(PEER, hex, "this is the same ID as " + spellings.get(id));
+                }
+                urls.computeIfAbsent(id, any -> new ArrayList<>()).addAll(peer.of(hex));
+            }
+        }
+        return urls;
+    }
+
+    private SidecarOptions.Cluster cluster(
+            ClusterId id, MemberId self, Map<MemberId, List<URI>> urls, Map<MemberId, String> names) {
+        List<URI> advertised = urls.getOrDefault(self, member.listen);
+        List<NodePeer> peers = urls.entrySet().stream()
+                .filter(each -> !each.getKey().equals(self))
+                .map(each -> new NodePeer(each.getKey(), each.getValue(), member.dialect))
+                .toList();
+        return new SidecarOptions.Cluster(
+                id,
+                new SidecarOptions.Self(self, member.listen.isEmpty() ? advertised : member.listen, advertised),
+                peers,
+                new MemberNames(names),
+                member.dialect,
+                member.version);
+    }
+
+    private Optional<SidecarOptions.Callback> callback(Listeners listeners) {
+        URI url = node.callback;
+        boolean isHttps = url != null && url.getScheme().equals("https");
+        requires(NODE_TRUSTED_CA_FILE, node.callbackCa != null, "https in " + CALLBACK_URL, isHttps);
+        if (url == null) {
+            return Optional.empty();
+        }
+        listeners.checkNoLoop(CALLBACK_URL, url);
+        return Optional.of(new SidecarOptions.Callback(url, Optional.ofNullable(node.callbackCa)));
+    }
+
+    private TransportSettings transportSettings(SidecarOptions.Cluster cluster) {
+        Optional<PeerTls> tls = tls(cluster);
+        Optional<URI> proxy = transport.forwardProxy();
+        boolean listensPlain = PeerTlsOptions.arePlain(cluster.self().listen());
+        return transport.settings().with(builder -> {
+            builder.unknownTypes(node.unknownTypes);
+            tls.ifPresent(listensPlain ? builder::dialTls : builder::tls);
+            proxy.ifPresent(builder::forwardProxy);
+        });
+    }
+
+    private Optional<PeerTls> tls(SidecarOptions.Cluster cluster) {
+        List<URI> dialed = Stream.concat(
+                        cluster.self().advertised().stream(),
+                        cluster.peers().stream().flatMap(peer -> peer.urls().stream()))
+                .toList();
+        return peerTls.settings(
+                Map.of(listenOption(), cluster.self().listen()),
+                dialed,
+                id -> cluster.names().find(id).orElseGet(id::toString));
+    }
+}

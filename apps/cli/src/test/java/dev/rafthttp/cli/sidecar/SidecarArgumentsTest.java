@@ -1,0 +1,319 @@
+package dev.rafthttp.cli.sidecar;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.Checksums;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.HeapLimits;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.cli.options.Probe;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.config.Timers;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.server.TransportInternals;
+import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.sidecar.peers.NodePeer;
+import dev.rafthttp.tls.AllowedPeers;
+import dev.rafthttp.tls.MemberBinding;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsVersion;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** What a sidecar's options turn into, and the errors for invalid ones. */
+class SidecarArgumentsTest {
+    private static final String LAB = "--name=a --initial-cluster-token=lab"
+            + " --initial-cluster=a=http://127.0.0.1:11380,b=http://127.0.0.1:11381,c=http://127.0.0.1:11382 ";
+    private static final String LAB_TLS = LAB.replace("http:", "https:");
+
+    @TempDir
+    private Path directory;
+
+    private PeerTls files;
+
+    @Command(name = "probe")
+    private static final class Parser extends Probe<SidecarOptions> {
+        @Mixin
+        private final SidecarArguments arguments = new SidecarArguments();
+
+        @Override
+        protected SidecarOptions evaluate() {
+            return arguments.options();
+        }
+    }
+
+    @BeforeEach
+    void issueCertificates() {
+        files = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
+    }
+
+    /** Replaces the words that stand for common options. */
+    private String expand(String text) {
+        return text.replace("$LAB_TLS", LAB_TLS)
+                .replace("$LAB", LAB)
+                .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
+                .replace("$CERT", "--peer-cert-file=" + files.certFile() + " --peer-key-file=" + files.keyFile())
+                .replace("$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow())
+                .replace("$DIR", directory.toString());
+    }
+
+    private SidecarOptions parse(String options) {
+        return new Parser().parse(expand(options));
+    }
+
+    private String error(String options) {
+        return new Parser().error(expand(options));
+    }
+
+    private TransportConfig transport(String given) {
+        SidecarOptions options = parse(given);
+        try (JettyRaftTransport transport = options.transport()
+                .builder(options.member(), options.cluster().id())
+                .build(new RecordingCallback())) {
+            return TransportInternals.of(transport).runtime().environment().config();
+        }
+    }
+
+    @Test
+    void shouldDeriveEtcdsIdsWhenMembersAreNamed() {
+        SidecarOptions.Cluster cluster = parse("$LAB").cluster();
+
+        assertThat(cluster.self().id()).hasToString("2d1b1a9e7e94b7cb");
+        assertThat(cluster.id()).hasToString("fa382b6b47c3c31");
+        assertThat(cluster.peers())
+                .extracting(peer -> peer.id().toString())
+                .containsExactly("2d6ad8dfaeaf7635", "bf6e0f83ce820b52");
+        assertThat(cluster.self().listen()).containsExactly(URI.create("http://127.0.0.1:11380"));
+    }
+
+    @Test
+    void shouldUseExplicitIds() {
+        SidecarOptions options = parse("--member-id=1 --cluster-id=cafe --peer-dialect=etcd"
+                + " --peer=1=http://127.0.0.1:1 --peer=2=http://127.0.0.1:2,http://127.0.0.1:3");
+
+        assertThat(options.cluster().peers())
+                .containsExactly(new NodePeer(
+                        MemberId.parse("2"),
+                        List.of(URI.create("http://127.0.0.1:2"), URI.create("http://127.0.0.1:3")),
+                        Dialect.ETCD));
+    }
+
+    @Test
+    void shouldAdvertiseItsListenUrlsWhenNoPeerOptionHasItsId() {
+        SidecarOptions options = parse("--member-id=1 --cluster-id=1 --listen-peer-urls=http://127.0.0.1:1");
+
+        assertThat(options.cluster().self().advertised()).containsExactly(URI.create("http://127.0.0.1:1"));
+    }
+
+    @Test
+    void shouldNameDirectoriesAfterTheMemberByDefault() {
+        Path own = Path.of("./2d1b1a9e7e94b7cb.rafthttp");
+
+        assertThat(parse("$LAB").storage())
+                .isEqualTo(new Storage(own.resolve("state"), own.resolve("snapshots"), Storage.NO_QUOTA));
+        SidecarOptions given = parse("$LAB --state-dir=a --snapshot-source-dir=b --max-snapshot-dir-bytes=2TiB");
+        assertThat(given.storage()).isEqualTo(new Storage(Path.of("a"), own.resolve("snapshots"), 2L << 40));
+        assertThat(given.snapshotSourceDir()).contains(Path.of("b"));
+    }
+
+    @Test
+    void shouldAcceptASocketPathUpToWhatJavaAccepts() throws IOException {
+        Path longest = Files.createDirectory(
+                directory.resolve("x".repeat(102 - directory.toString().length() - "//node.sock".length())));
+
+        assertThat(parse("$LAB --listen-node=unix:" + longest + "/node.sock").api().listen().getPath())
+                .hasSize(102);
+        assertThat(error("$LAB --listen-node=unix:" + longest + "/node1.sock")).endsWith("of at most 102 bytes");
+        assertThat(error("$LAB --listen-node=unix:/" + "\u00e9".repeat(60))).endsWith("of at most 102 bytes");
+    }
+
+    @Test
+    void shouldApplyEachTransportOptionToTheBuilder() {
+        TransportConfig config = transport("$LAB --peer-proxy-url=http://proxy:3128 --peer-checksums=on"
+                + " --peer-compression=zstd --peer-unreachable-timeout=2.5s --peer-proxied-stream-age=1m30s"
+                + " --peer-snapshot-timeout=1h --slow-delay=1500us --shutdown-grace=7s --snapshot-rate=1MiB"
+                + " --max-message-bytes=2MiB --max-post-bytes=4096 --deliver-unknown-types");
+
+        assertThat(config.forwardProxy()).contains(URI.create("http://proxy:3128"));
+        assertThat(config.checksums()).isEqualTo(Checksums.ON);
+        assertThat(config.compression()).isPresent();
+        assertThat(config.unknownTypes()).isTrue();
+        assertThat(config.snapshotRate()).isEqualTo(1 << 20);
+        assertThat(config.limits()).returns(2 << 20, HeapLimits::messageBytes).returns(4096, HeapLimits::postBytes);
+        assertThat(config.timers())
+                .returns(Duration.ofMillis(2500), Timers::unreachableTimeout)
+                .returns(Duration.ofSeconds(90), Timers::proxiedStreamAge)
+                .returns(Duration.ofHours(1), Timers::snapshotTimeout)
+                .returns(Duration.ofNanos(1_500_000), Timers::slowDelay)
+                .returns(Duration.ofSeconds(7), Timers::closeTimeout);
+    }
+
+    @Test
+    void shouldUseNoTlsByDefault() {
+        assertThat(transport("$LAB --peer-client-cert-auth=false").tls()).isEmpty();
+    }
+
+    @Test
+    void shouldListenWithTlsWhenItsOwnUrlIsHttps() {
+        TransportConfig config = transport("$LAB_TLS $MUTUAL");
+
+        assertThat(config.tls()).contains(files);
+        assertThat(config.isListenerPlain()).isFalse();
+    }
+
+    @Test
+    void shouldUseTlsOnlyToDialWhenItListensOnHttp() {
+        String behindProxy = "$LAB_TLS --listen-peer-urls=http://127.0.0.1:11380 $CA ";
+        Path ca = files.trustedCaFile().orElseThrow();
+
+        assertThat(transport(behindProxy).tls()).contains(PeerTls.trusting(ca));
+        assertThat(transport(behindProxy + "$CERT"))
+                .returns(Optional.of(PeerTls.of(files.certFile(), files.keyFile()).withTrustedCa(ca)), TransportConfig::tls)
+                .returns(true, TransportConfig::isListenerPlain);
+    }
+
+    @Test
+    void shouldApplyEachRestrictionOfPeerCertificates() throws Exception {
+        Path crl = Files.writeString(directory.resolve("crl.pem"), TestCa.pem(new TestCa("intermediate").revoke()));
+        String mutual = "$LAB_TLS $MUTUAL ";
+
+        assertThat(transport(mutual + "--peer-cert-allowed-cn=a,b").tls())
+                .contains(files.allowing(AllowedPeers.withCommonName("a", "b")));
+        assertThat(transport(mutual + "--peer-cert-allowed-hostname=b.example.org,192.0.2.1").tls())
+                .contains(files.allowing(AllowedPeers.withHostname("b.example.org", "192.0.2.1")));
+        assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.refusingRevoked(crl));
+        assertThat(transport(mutual + "--peer-tls-min-version=TLS1.3").tls())
+                .contains(files.withMinVersion(TlsVersion.TLS_1_3));
+        assertThat(transport(mutual + "--peer-cert-member-name=any").tls()).contains(files.boundBy(MemberBinding.NONE));
+    }
+
+    @Test
+    void shouldBindCertificatesByTheNamesInInitialCluster() {
+        String options = "$LAB_TLS $MUTUAL --peer-cert-member-name=spiffe://example.org/{name},CN={id}";
+        MemberBinding binding = transport(options).tls().orElseThrow().binding();
+        NodePeer b = parse(options).cluster().peers().get(0);
+
+        assertThat(binding.expected(b.id(), b.urls())).isEqualTo("spiffe://example.org/b or CN=" + b.id());
+        assertThat(binding.expected(new MemberId(0xd), List.of())).isEqualTo("spiffe://example.org/d or CN=d");
+    }
+
+    @Test
+    void shouldUseTlsWithTheNode() {
+        SidecarOptions options = parse("$LAB --listen-node=https://127.0.0.1:2381 --node-cert-file=" + files.certFile()
+                + " --node-key-file=" + files.keyFile() + " --callback-url=HTTPS://127.0.0.1:8080/take"
+                + " --node-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
+
+        assertThat(options.api().tls()).contains(PeerTls.of(files.certFile(), files.keyFile()));
+        assertThat(options.callback().orElseThrow().url()).hasToString("https://127.0.0.1:8080/take");
+        assertThat(options.callback().orElseThrow().trustedCa()).isPresent();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        ``                                      | the member is missing: expected --name and --initial-cluster, or
+        --name=b                                | --initial-cluster is missing
+        --name=z --initial-cluster=a=http://a:1 | --name "z": expected a name in --initial-cluster: a
+        --initial-cluster=a=http://a:1,b=b:2    | in "b=b:2", expected http(s)://HOST:PORT; its scheme is neither
+        --initial-cluster=a=http://a:1,b        | in "b", expected NAME=URL
+        --name=a --initial-cluster=a=http://a:1,b=http://a:1 | --initial-cluster "b=http://a:1": this URL is listed twice
+        $LAB --member-id=1                      | --name cannot be combined with --member-id, --cluster-id or --peer
+        --member-id=1 --peer=1=http://a:1       | --cluster-id is missing
+        --member-id=x                           | --member-id "x": expected 1 to 16 hexadecimal digits
+        --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; it has no port
+        --member-id=a --cluster-id=1 --peer=z=http://a:1 | --peer "z": expected 1 to 16 hexadecimal digits
+        --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": no --peer has this ID (they have [1, 2])
+        --member-id=b --cluster-id=1 --peer=0B=http://a:1 --peer=b=http://a:2 | --peer "b": this is the same ID as 0B
+        $LAB --peer-dialect=pull                | --peer-dialect "pull": expected one of
+        $LAB --server-version=3.6               | --server-version "3.6": expected MAJOR.MINOR.PATCH
+        $LAB --server-version=2.3.0             | --server-version: the server version is 2.3.0: expected at least 3.0.0
+        $LAB --listen-peer-urls=http://127.0.0.1:2381 | this address is already used by --listen-node
+        $LAB --listen-node=http://192.0.2.1:2381 | expected a loopback address, or --node-token-file
+        $LAB --listen-node=unix:$DIR/absent/n   | expected an existing directory
+        $LAB --listen-node=https://127.0.0.1:1  | https in --listen-node requires --node-cert-file
+        $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires https in --listen-node
+        $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 | --node-cert-file: certificate file a is not there
+        $LAB --node-token-file=$DIR/absent      | --node-token-file "$DIR/absent": no such file
+        $LAB --callback-url=ftp://x             | --callback-url "ftp://x": expected http(s)://HOST:PORT/PATH
+        $LAB --callback-url=http://localhost:2381/x | this process itself listens there, on http://127.0.0.1:2381 of --listen-node
+        $LAB --callback-url=http://127.0.0.2:1/x --listen-peer-urls=http://0.0.0.0:1 | of --listen-peer-urls
+        $LAB --peer-unreachable-timeout=soon    | --peer-unreachable-timeout "soon": expected a duration such as
+        $LAB --peer-unreachable-timeout=1ms     | --peer-unreachable-timeout: the unreachable timeout is 0.001s: expected 0.1s to
+        $LAB --shutdown-grace=0                 | --shutdown-grace: the close timeout is 0s: expected 0.001s to
+        $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected bytes, or a whole number with KiB
+        $LAB --max-message-bytes=1TiB           | --max-message-bytes: the message limit is 1099511627776 bytes: expected 1024 to
+        $LAB --max-post-bytes=999999999999GiB   | --max-post-bytes "999999999999GiB": expected at most
+        $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate is 31744 bytes per second: expected at least 32768
+        $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: the forward proxy is not of the form
+        $LAB --peer-client-cert-auth=yes        | --peer-client-cert-auth
+        $LAB --peer-cert-file=a.pem             | --peer-cert-file requires --peer-key-file
+        $LAB_TLS                                | --initial-cluster "https://127.0.0.1:11380": expected http, or --peer-cert-file
+        $LAB $CERT                              | --initial-cluster "http://127.0.0.1:11380": expected https, because --peer-cert-file
+        $LAB_TLS $MUTUAL --listen-peer-urls=http://127.0.0.1:1 | expected https, because --peer-client-cert-auth is set
+        $LAB_TLS $CERT --listen-peer-urls=https://127.0.0.1:1,http://127.0.0.1:2 | "http://127.0.0.1:2": expected https
+        $LAB_TLS --peer-client-cert-auth        | --peer-client-cert-auth requires --peer-cert-file
+        $LAB_TLS $CERT --peer-client-cert-auth  | --peer-client-cert-auth requires --peer-trusted-ca-file
+        $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-client-cert-auth
+        $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-client-cert-auth
+        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b | --peer-cert-allowed-cn: allowed CNs [a, , b]
+        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=, | --peer-cert-allowed-cn
+        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b | cannot be combined with --peer-cert-allowed-cn
+        $LAB_TLS $MUTUAL --peer-cert-member-name=CN=etcd | --peer-cert-member-name: the name "CN=etcd" would bind a certificate to all
+        $LAB_TLS $MUTUAL --peer-cert-member-name={name},any | --peer-cert-member-name: the name "any"
+        $LAB_TLS $MUTUAL --peer-tls-min-version=TLSv1.3 | --peer-tls-min-version "TLSv1.3": expected TLS1.2 or TLS1.3
+        $LAB_TLS $MUTUAL --peer-crl-file=$DIR/absent | --peer-crl-file: CRL file $DIR/absent is not there
+        $LAB_TLS $CERT --peer-trusted-ca-file=$DIR/absent | --peer-trusted-ca-file: trusted CA file $DIR/absent is not there
+        """)
+    void shouldNameTheOptionAndTheCauseOfAnError(String options, String expected) {
+        assertThat(error(options)).contains(expand(expected)).hasLineCount(1);
+    }
+
+    @Test
+    void shouldNameTheKeyOptionWhenTheKeyBelongsToAnotherCertificate() {
+        Path otherKey = new TestCa("ca").mutual(directory, "other", "127.0.0.1").keyFile();
+
+        assertThat(error("$LAB_TLS --peer-cert-file=" + files.certFile() + " --peer-key-file=" + otherKey))
+                .startsWith("--peer-key-file: key file " + otherKey + " holds a private key that does not belong");
+    }
+
+    @Test
+    void shouldRejectACaForTheNodeWhenTheCallbackIsNotHttps() {
+        assertThat(error("$LAB --node-trusted-ca-file=" + files.trustedCaFile().orElseThrow()))
+                .isEqualTo("--node-trusted-ca-file requires https in --callback-url");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--peer-proxy-url=https://user:hunter2@proxy:3128",
+                "--peer-proxy-url=user:hunter2@proxy:3128",
+                "--peer-proxy-url=http://user:hunter2^@proxy:3128",
+                "--peer-proxy=http://user:hunter2@proxy:3128",
+                "http://user:hunter2@proxy:3128",
+                "--callback-url=http://user:a@b/hunter2@node:1/",
+                "--listen-node=http://user:hunter2@127.0.0.1:1",
+                "--listen-peer-urls=http://127.0.0.1:1,http://user:hunter2@127.0.0.1:2",
+                "--peer=1=http://user:a,hunter2@a:1",
+                "--peer=1=http://user:hunter2,b@a:1",
+                "--slow-delay --peer-proxy-url=http://user:hunter2@proxy:3128",
+                "--max-post-bytes=http://user:hunter2@proxy:3128"
+            })
+    void shouldNeverEchoAPassword(String option) {
+        assertThat(error("$LAB " + option)).doesNotContain("hunter2");
+    }
+}
