@@ -1,21 +1,33 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.internal.jetty.LingeringClose;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * Responds to requests before the end of their bodies, and then reads the rest of the bodies. {@link LingeringClose} explains
- * why.
+ * Responds to a request before the end of its body, and then discards the rest. Closing a connection with unread bytes
+ * would reset it, and a client that writes its whole body before it reads would lose the response.
  */
 public final class RefusedBody {
+    /** nginx's {@code lingering_time}. */
+    private static final Duration LINGER = Duration.ofSeconds(30);
+
+    /** One portion per pause is about 1 Gbit/s. A client that never stops would otherwise get a whole core. */
+    private static final int PORTION_BYTES = 1 << 20;
+
+    private static final Duration PAUSE = Duration.ofMillis(10);
+
     private RefusedBody() {}
 
     /** Responds with an error, logs it, and reads the rest of the body. */
@@ -70,28 +82,29 @@ public final class RefusedBody {
      *     exchange
      */
     public static Callback lingering(Request request, Response response, Callback exchange) {
-        Components components = request.getComponents();
-        return LingeringClose.lingering(
-                request.getHeaders(),
-                response.getHeaders(),
-                request,
-                request.getConnectionMetaData().getConnection().getEndPoint(),
-                components.getExecutor(),
-                components.getScheduler(),
-                exchange);
+        if (!request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING) && request.getLength() <= 0) {
+            return exchange;
+        }
+        response.getHeaders().put(HttpHeader.CONNECTION, "close");
+        return Callback.from(() -> readRest(request, exchange), exchange::failed);
     }
 
-    /**
-     * Ends an exchange whose response was written before the end of the body. Reads the rest of the body first. If the
-     * body is complete, the connection can be used again.
-     */
+    /** Discards the rest of a body after the response has been written, and then ends the exchange. */
     public static void readRest(Request request, Callback exchange) {
         Components components = request.getComponents();
-        LingeringClose.discard(
-                request,
-                request.getConnectionMetaData().getConnection().getEndPoint(),
-                components.getExecutor(),
-                components.getScheduler(),
-                exchange);
+        EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
+        // The timer only closes the connection, and the reader ends the exchange. Jetty itself reads when an exchange
+        // ends, and two threads must never read one connection.
+        Scheduler.Task timer = components.getScheduler().schedule(connection::close, LINGER);
+        AtomicLong sincePause = new AtomicLong();
+        Content.Sink discard = (isLast, bytes, written) -> {
+            if (sincePause.addAndGet(RequestBody.CHUNK_BYTES + bytes.remaining()) < PORTION_BYTES) {
+                written.succeeded();
+            } else {
+                sincePause.set(0);
+                components.getScheduler().schedule(() -> components.getExecutor().execute(written::succeeded), PAUSE);
+            }
+        };
+        Content.copy(request, discard, Callback.from(timer::cancel, exchange));
     }
 }

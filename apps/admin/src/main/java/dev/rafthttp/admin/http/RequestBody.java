@@ -1,6 +1,5 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.internal.jetty.ContentReader;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
@@ -12,11 +11,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the body of a request as it arrives. A thread of Jetty's pool reads for a sink that may block. For any other sink,
- * the selector's thread reads as {@link ContentReader} does, without a hand-off. One thread at a time reads. While no
- * bytes arrive, no thread waits.
+ * the selector's thread reads a turn without a hand-off, and leaves the rest to the pool. One thread at a time reads.
+ * While no bytes arrive, no thread waits.
  */
 public final class RequestBody implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RequestBody.class);
+
+    /** How many bytes the selector's thread reads in a row, while its other connections wait. */
+    private static final int TURN_BYTES = 128 << 10;
+
+    /** What reading a chunk costs beside its bytes, in bytes that cost as much. HTTP allows chunks of one byte. */
+    static final int CHUNK_BYTES = 256;
 
     private final Request request;
     private final Sink sink;
@@ -52,7 +57,7 @@ public final class RequestBody implements Runnable {
         this.sink = sink;
         this.available = sink.mayBlock()
                 ? this
-                : Invocable.from(InvocationType.NON_BLOCKING, () -> read(ContentReader.TURN_BYTES));
+                : Invocable.from(InvocationType.NON_BLOCKING, () -> read(TURN_BYTES));
     }
 
     /** Reads until there is nothing to read, on the caller's thread; then as the sink allows. */
@@ -84,7 +89,7 @@ public final class RequestBody implements Runnable {
                 request.demand(available);
                 return;
             }
-            turn -= ContentReader.CHUNK_BYTES + chunk.remaining();
+            turn -= CHUNK_BYTES + chunk.remaining();
             if (Content.Chunk.isFailure(chunk)) {
                 if (Content.Chunk.isFailure(chunk, true)) {
                     sink.failed(chunk.getFailure());
