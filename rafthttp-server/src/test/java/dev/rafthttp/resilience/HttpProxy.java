@@ -32,6 +32,14 @@ final class HttpProxy implements AutoCloseable {
     /** How many streams of messages have passed to their proper end. */
     final AtomicInteger endedStreams = new AtomicInteger();
 
+    /** How many echoes have begun, and how many have passed to their proper end. */
+    final AtomicInteger echoes = new AtomicInteger();
+
+    final AtomicInteger endedEchoes = new AtomicInteger();
+
+    /** Runs before each piece of a response is passed on. It may block. */
+    volatile Runnable beforeResponse = () -> {};
+
     volatile Chunked chunked;
 
     /** Requests with a length to this path get 404. */
@@ -67,13 +75,21 @@ final class HttpProxy implements AutoCloseable {
                 Socket server = new Socket(url.getHost(), url.getPort())) {
             listener.fork(server, responses -> {
                 try (client) {
-                    responses.getInputStream().transferTo(client.getOutputStream());
+                    passResponses(responses.getInputStream(), client.getOutputStream());
                 }
             });
             InputStream in = new BufferedInputStream(client.getInputStream());
             while (true) {
                 passRequest(in, server.getOutputStream(), client.getOutputStream());
             }
+        }
+    }
+
+    private void passResponses(InputStream server, OutputStream client) throws IOException {
+        byte[] piece = new byte[8 << 10];
+        for (int length = server.read(piece); length >= 0; length = server.read(piece)) {
+            beforeResponse.run();
+            client.write(piece, 0, length);
         }
     }
 
@@ -94,9 +110,11 @@ final class HttpProxy implements AutoCloseable {
                 server.write(body);
             }
         } else if (chunked == Chunked.PASSED) {
+            boolean isEcho = headers.contains("/echo ");
+            echoes.addAndGet(isEcho ? 1 : 0);
             write(server, headers);
             passChunks(in, server);
-            endedStreams.addAndGet(headers.contains("/echo ") ? 0 : 1);
+            (isEcho ? endedEchoes : endedStreams).incrementAndGet();
         } else {
             write(
                     client,

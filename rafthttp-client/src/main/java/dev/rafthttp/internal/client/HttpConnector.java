@@ -28,7 +28,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     public DialledStream newStream(
             StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
         return peer.dialect() == Dialect.PUSH
-                ? new PushStream(http, headers, peer, type, url, offer(url), listener)
+                ? new PushStream(environment, http, headers, peer, type, url, offer(url), listener)
                 : new PullStream(http, headers, environment, peer, type, url, listener, turn);
     }
 
@@ -44,7 +44,9 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
 
     @Override
     public void tryStream(URI url, Consumer<Passage> result) {
-        new StreamTrial(environment, http, headers, peer, url).run().thenAccept(result);
+        long timeoutNanos =
+                peer.detector().closeNanos(environment.config().streamTimeout().toNanos());
+        new StreamTrial(environment, http, headers, peer, url, timeoutNanos).run().thenAccept(result);
     }
 
     @Override

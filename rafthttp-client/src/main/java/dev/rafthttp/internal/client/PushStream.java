@@ -4,10 +4,12 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
+import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.peer.DialledStream;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -15,9 +17,12 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Response;
@@ -44,6 +49,7 @@ final class PushStream implements DialledStream, StreamSink {
     private final URI url;
     private final Extensions offer;
     private final Listener listener;
+    private final LongFunction<StreamTrial> trial;
     private final ResponseText refusal = new ResponseText();
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
     private final AtomicBoolean ended = new AtomicBoolean();
@@ -55,12 +61,16 @@ final class PushStream implements DialledStream, StreamSink {
     private volatile boolean isSent;
     private volatile boolean hasMemberResponded;
 
+    /** Whether the dial has timed out without a sign of a proxy. */
+    private volatile boolean isOnlySlow;
+
     private volatile boolean isProxied;
 
     /** Null unless the peer has accepted the stream. Belongs to the thread that reads the response. */
     private @Nullable AcknowledgementReader acknowledgements;
 
     PushStream(
+            PeerEnvironment environment,
             HttpClient http,
             RequestHeaders headers,
             Peer peer,
@@ -74,6 +84,7 @@ final class PushStream implements DialledStream, StreamSink {
         this.type = type;
         this.url = url;
         this.listener = listener;
+        this.trial = timeoutNanos -> new StreamTrial(environment, http, headers, peer, url, timeoutNanos);
 
         request = new AbortableRequest(http.newRequest(url)
                 .tag(peer.id())
@@ -116,12 +127,22 @@ final class PushStream implements DialledStream, StreamSink {
         request.send(this::ended);
     }
 
+    /** A missing response may mean a proxy that buffers the request, or a slow peer. A trial tells them apart. */
     @Override
     public void dialTimedOut(long timeoutMillis) {
-        if (attached == null && !ended.get()) {
-            close(new PeerUnreachableException(
-                    "peer " + peer.id() + " at " + url + " did not accept within " + timeoutMillis + " ms"));
+        if (attached != null || ended.get()) {
+            return;
         }
+        CompletionStage<Passage> passage = mayBeBlockedByProxy()
+                ? trial.apply(TimeUnit.MILLISECONDS.toNanos(timeoutMillis)).run()
+                : CompletableFuture.completedStage(Passage.UNKNOWN);
+        passage.thenAccept(found -> {
+            if (attached == null && !ended.get()) {
+                isOnlySlow = found != Passage.BLOCKED;
+                close(new PeerUnreachableException(
+                        "peer " + peer.id() + " at " + url + " did not accept within " + timeoutMillis + " ms"));
+            }
+        });
     }
 
     @Override
@@ -131,7 +152,7 @@ final class PushStream implements DialledStream, StreamSink {
 
     @Override
     public boolean mayBeBlockedByProxy() {
-        return isSent && !hasMemberResponded;
+        return isSent && !hasMemberResponded && !isOnlySlow;
     }
 
     private void onHeaders(Response response) {

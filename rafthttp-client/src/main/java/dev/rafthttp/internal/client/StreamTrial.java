@@ -20,40 +20,54 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Tries whether a stream passes what is between this member and a peer: sends single bytes in a long request, which the peer
- * echoes, and compares their round trips with that of a probe. Jetty's threads call it, one step after the other.
+ * Tests whether a stream reaches a peer: sends single bytes in a long request, which the peer echoes.
+ *
+ * <p>A slow or missing echo proves nothing, because either process or the network may be overloaded. A proxy shows only
+ * if probes, which are finite requests that are sent later, overtake the echo. If the probes fail too, the result is
+ * {@link Passage#UNKNOWN}.
+ *
+ * <p>Used once. Jetty's threads and the timer call it.
  */
 final class StreamTrial {
 
-    /** HAProxy keeps a chunk back for 200 ms in each direction. */
+    /** HAProxy delays a chunk by 200 ms in each direction. */
     private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-    /** One quick echo is enough. Only so many slow ones in a row are no accident. */
-    private static final int ECHOES = 4;
+    /** How often in a row probes must overtake the echo. Once is possible when a paused process resumes. */
+    private static final int OVERTAKES = 4;
 
     private final PeerEnvironment environment;
     private final HttpClient http;
     private final RequestHeaders headers;
     private final Peer peer;
     private final URI url;
+    private final long timeoutNanos;
     private final CompletableFuture<Passage> result = new CompletableFuture<>();
     private final AsyncRequestContent body = new AsyncRequestContent(Protocol.OCTETS);
 
-    private volatile long sentNanos;
-    private volatile long probeNanos = Long.MAX_VALUE;
-    private int slowEchoes;
+    /** Completed with the time at which the awaited part of the echo arrives: first its headers, then each byte. */
+    private volatile CompletableFuture<Long> arrival = new CompletableFuture<>();
 
-    StreamTrial(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer, URI url) {
+    private volatile boolean isSent;
+
+    /** @param timeoutNanos for each probe, and for each part of the echo */
+    StreamTrial(
+            PeerEnvironment environment,
+            HttpClient http,
+            RequestHeaders headers,
+            Peer peer,
+            URI url,
+            long timeoutNanos) {
         this.environment = environment;
         this.http = http;
         this.headers = headers;
         this.peer = peer;
         this.url = url;
+        this.timeoutNanos = timeoutNanos;
     }
 
     CompletionStage<Passage> run() {
-        // The first may include a TLS handshake, and would hide a delay of the echo.
-        probe(() -> probe(this::echo));
+        probe(this::openEcho);
         return result;
     }
 
@@ -61,41 +75,63 @@ final class StreamTrial {
         http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
-                .timeout(timeoutNanos(), TimeUnit.NANOSECONDS)
-                .onRequestHeaders(request -> sentNanos = now())
+                .timeout(timeoutNanos, TimeUnit.NANOSECONDS)
                 .send(probe -> {
-                    probeNanos = Math.min(probeNanos, now() - sentNanos);
                     // WIRE: a relay forwards a probe to etcd, whose response names no cluster. The echo's must.
-                    if (probe.isSucceeded() && probe.getResponse().getStatus() == HttpStatus.OK_200) {
-                        next.run();
-                    } else {
+                    if (probe.isFailed() || probe.getResponse().getStatus() != HttpStatus.OK_200) {
                         result.complete(Passage.UNKNOWN);
+                    } else if (!result.isDone()) {
+                        next.run();
                     }
                 });
     }
 
-    private long now() {
-        return environment.scheduler().nanoTime();
-    }
-
-    private long timeoutNanos() {
-        return peer.detector().closeNanos(environment.config().streamTimeout().toNanos());
-    }
-
-    private void echo() {
-        http.newRequest(url)
+    private void openEcho() {
+        CompletableFuture<Long> accepted = arrival;
+        AbortableRequest echo = new AbortableRequest(http.newRequest(url)
                 .tag(peer.id())
                 .method(HttpMethod.POST)
                 .path(Protocol.ECHO_PATH)
                 .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
                         .put(HttpHeader.EXPECT, HttpHeaderValue.CONTINUE.asString()))
-                .timeout(timeoutNanos() + (ECHOES + 4) * probeNanos, TimeUnit.NANOSECONDS)
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .body(body)
+                .onRequestHeaders(sending -> {
+                    isSent = true;
+                    expect(accepted);
+                })
                 .onResponseHeaders(this::responded)
-                .onResponseContent((response, echoed) -> echoed())
-                .send(ended -> result.complete(Passage.BLOCKED));
+                .onResponseContent((response, echoed) -> arrival.complete(now())));
+        result.thenAccept(passage -> {
+            if (passage == Passage.CLEAR || passage == Passage.DELAYED) {
+                body.close();
+            } else {
+                echo.abort(new PeerUnreachableException("the echo did not pass"));
+            }
+        });
+        echo.send(ended -> {
+            if (isSent) {
+                blockedIfOvertaken(arrival, OVERTAKES);
+            } else {
+                result.complete(Passage.UNKNOWN);
+            }
+        });
+    }
+
+    private void expect(CompletableFuture<Long> awaited) {
+        environment.scheduler().schedule(() -> blockedIfOvertaken(awaited, OVERTAKES), timeoutNanos);
+    }
+
+    private void blockedIfOvertaken(CompletableFuture<Long> awaited, int probes) {
+        if (awaited.isDone() || result.isDone()) {
+            return;
+        }
+        if (probes == 0) {
+            result.complete(Passage.BLOCKED);
+        } else {
+            probe(() -> blockedIfOvertaken(awaited, probes - 1));
+        }
     }
 
     private void responded(Response response) {
@@ -103,26 +139,37 @@ final class StreamTrial {
             return;
         }
         if (ResponseErrors.isSuccess(headers.cluster(), response, HttpStatus.OK_200)) {
+            arrival.complete(now());
             InterimResponses.proceed(response.getRequest());
-            sendByte();
-            return;
+            // This probe may need a new connection, whose handshake would hide a delay of the echo.
+            probe(() -> race(OVERTAKES));
+        } else {
+            // A member's own rejection has passed, and says nothing about a proxy.
+            result.complete(response.getHeaders().contains(Protocol.CLUSTER_ID) ? Passage.UNKNOWN : Passage.BLOCKED);
         }
-        // A member's own refusal has passed, and says nothing about the proxy.
-        result.complete(response.getHeaders().contains(Protocol.CLUSTER_ID) ? Passage.UNKNOWN : Passage.BLOCKED);
-        var ignored = response.abort(new PeerUnreachableException("the echo was refused"));
     }
 
-    private void sendByte() {
-        sentNanos = now();
+    /** Sends a byte and then a probe, until the byte keeps up once, or has lost so many rounds. */
+    private void race(int rounds) {
+        CompletableFuture<Long> echoed = new CompletableFuture<>();
+        arrival = echoed;
+        expect(echoed);
         body.write(false, ByteBuffer.allocate(1), Callback.NOOP);
+        probe(() -> {
+            long probeNanos = now();
+            echoed.thenAccept(echoNanos -> {
+                if (echoNanos - probeNanos < MAX_DELAY_NANOS) {
+                    result.complete(Passage.CLEAR);
+                } else if (rounds == 1) {
+                    result.complete(Passage.DELAYED);
+                } else {
+                    race(rounds - 1);
+                }
+            });
+        });
     }
 
-    private void echoed() {
-        boolean isQuick = now() - sentNanos - probeNanos < MAX_DELAY_NANOS;
-        if (!isQuick && ++slowEchoes < ECHOES) {
-            sendByte();
-        } else if (result.complete(isQuick ? Passage.CLEAR : Passage.DELAYED)) {
-            body.close();
-        }
+    private long now() {
+        return environment.scheduler().nanoTime();
     }
 }

@@ -19,7 +19,7 @@ public interface DialledStream {
         return false;
     }
 
-    /** Whether the request was sent, and no member has responded, so that finite posts may pass. Asked after it was refused. */
+    /** Whether something other than a member or a slow link has stopped the request. Asked after it was refused. */
     default boolean mayBeBlockedByProxy() {
         return false;
     }

@@ -1,0 +1,54 @@
+package dev.rafthttp.resilience;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+
+/** A peer that is slow for all requests alike, as under CPU load, is not taken for one behind a buffering proxy. */
+class OverloadedPeerTest extends ProxyFixture {
+    private static final Duration DIAL_TIMEOUT = Duration.ofMillis(300);
+
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+
+    OverloadedPeerTest() throws IOException {
+        super(builder -> builder.dialTimeout(DIAL_TIMEOUT).streamTimeout(LIMIT).unreachableTimeout(LIMIT));
+        proxy.filter = (headers, body) -> requests.add(headers);
+    }
+
+    @Test
+    void shouldKeepToStreamsWhenDialsTimeOutDuringAStall() {
+        proxy.beforeResponse = () -> await().atMost(LIMIT).until(() -> !warnings().isEmpty());
+
+        connect(HttpProxy.Chunked.PASSED);
+
+        await().atMost(LIMIT).until(() -> areAttached(false));
+        assertThat(warnings()).isNotEmpty().noneMatch(line -> line.contains("proxy"));
+        assertThat(requests).noneMatch(request -> request.contains("/batch/"));
+    }
+
+    @Test
+    void shouldKeepToStreamsWhenEverythingSlowsDownDuringTheEcho() {
+        AtomicInteger slowResponses = new AtomicInteger();
+        proxy.beforeResponse = () -> {
+            if (proxy.echoes.get() > 0) {
+                LockSupport.parkNanos(Duration.ofMillis(250).toNanos());
+                slowResponses.incrementAndGet();
+            }
+        };
+
+        connect(HttpProxy.Chunked.PASSED);
+
+        await().atMost(LIMIT).until(() -> proxy.endedEchoes.get() >= 2);
+        int before = slowResponses.get();
+        await().atMost(LIMIT).until(() -> slowResponses.get() > before + 4);
+        assertThat(warnings()).noneMatch(line -> line.contains("proxy"));
+        assertThat(requests).noneMatch(request -> request.contains("/batch/"));
+    }
+}
