@@ -41,7 +41,13 @@ public final class PeerUrls {
     private static Optional<String> errorIn(URI url) {
         return reasonAgainst(url)
                 .map(reason ->
-                        "peer URL \"" + url + "\" is not of the form http://host:port or https://host:port: " + reason);
+                        "peer URL \"" + redact(url) + "\" is not of the form http://host:port or https://host:port: "
+                                + reason);
+    }
+
+    /** The text of a URL, however malformed, without its user and password. */
+    static String redact(URI url) {
+        return url.toString().replaceFirst("^(\\w+://)?.*@", "$1***@");
     }
 
     /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */

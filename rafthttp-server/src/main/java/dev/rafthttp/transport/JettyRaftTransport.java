@@ -23,6 +23,7 @@ import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.util.ProxyUrl;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
@@ -325,15 +326,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Reaches all peers through {@code CONNECT} tunnels of a forward proxy, which also resolves their names.
          * Default: none; {@code HTTP_PROXY} and the JVM's proxy properties are ignored.
          *
-         * @param url of the form {@code http://host:port}
+         * @param url {@code http://host:port}, or {@code http://user:password@host:port} for Basic authentication,
+         *     percent-encoded. The credentials never appear in errors or logs
          */
         public Builder forwardProxy(URI url) {
-            Optional<String> reason = "http".equalsIgnoreCase(url.getScheme())
-                    ? PeerUrls.reasonAgainst(url)
-                    : Optional.of("its scheme is not http");
-            reason.ifPresent(why -> {
-                throw new IllegalArgumentException("the forward proxy is not of the form http://host:port: " + why);
-            });
+            ProxyUrl.of(url);
             forwardProxy = url;
             return this;
         }

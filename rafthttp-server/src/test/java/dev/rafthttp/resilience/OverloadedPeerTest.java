@@ -13,12 +13,10 @@ import org.junit.jupiter.api.Test;
 
 /** A peer that is slow for all requests alike, as under CPU load, is not taken for one behind a buffering proxy. */
 class OverloadedPeerTest extends ProxyFixture {
-    private static final Duration DIAL_TIMEOUT = Duration.ofMillis(300);
-
     private final List<String> requests = new CopyOnWriteArrayList<>();
 
     OverloadedPeerTest() throws IOException {
-        super(builder -> builder.dialTimeout(DIAL_TIMEOUT).streamTimeout(LIMIT).unreachableTimeout(LIMIT));
+        super(builder -> builder.streamTimeout(LIMIT));
         proxy.filter = (headers, body) -> requests.add(headers);
     }
 

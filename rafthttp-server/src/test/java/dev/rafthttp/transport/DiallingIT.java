@@ -219,7 +219,7 @@ class DiallingIT {
                 builder -> builder.tls(mutual).dialTls(trusting), "dialTls is set together with tls");
         assertRefused(
                 builder -> builder.forwardProxy(URI.create("https://proxy:3128")),
-                "forward proxy is not of the form http://host:port");
+                "forward proxy \"https://proxy:3128\" is not of the form http://[user:password@]host:port");
     }
 
     private void assertRefused(UnaryOperator<JettyRaftTransport.Builder> options, String why) {

@@ -5,6 +5,7 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -309,7 +310,7 @@ public final class BatchSender implements DialledStream, StreamSink {
             listener.refused(
                     cause instanceof RaftTransportException ours
                             ? ours
-                            : new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + cause, cause));
+                            : new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + Failures.brief(cause), cause));
             return;
         }
         stream.close(cause);

@@ -4,6 +4,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.internal.util.Failures;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
@@ -60,7 +61,7 @@ final class LaneCounters {
     /** A dial or post failed, or a stream closed. */
     void failed(Instant time, Throwable cause) {
         String message = cause.getMessage();
-        lastFailure = new LaneFailure(time, message == null ? cause.toString() : message);
+        lastFailure = new LaneFailure(time, message == null ? Failures.brief(cause) : message);
     }
 
     /** Every reason that occurred, with its count. */

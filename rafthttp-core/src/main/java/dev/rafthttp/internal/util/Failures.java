@@ -1,13 +1,23 @@
 package dev.rafthttp.internal.util;
 
-import java.net.SocketException;
+import dev.rafthttp.RaftTransportException;
+import java.io.EOFException;
+import java.net.SocketTimeoutException;
+import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import javax.net.ssl.SSLException;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the cause of a failure, and describes it in a few words. */
 public final class Failures {
+    /** Some of Jetty's messages are a dump of its objects, such as {@code HttpConnectionOverHTTP@5d2a1f3::…}. */
+    private static final Pattern OBJECT_DUMP = Pattern.compile("\\w@\\p{XDigit}{4,8}(?![\\w.-])");
+
+    /** The first number in Jetty's "Idle timeout expired: 4001/4000 ms". */
+    private static final Pattern ELAPSED = Pattern.compile("\\d+/(?=\\d+ ms)");
+
     private Failures() {}
 
     /** The cause of a stage's failure, without the exceptions that stages and futures wrap around it. */
@@ -17,16 +27,38 @@ public final class Failures {
         return isWrapped && cause != null ? cause(cause) : failure;
     }
 
-    /**
-     * Describes a failure in a few words. Only exceptions of the network and of TLS are quoted, because their messages
-     * are written for people. Jetty's messages describe its inner state at length, and differ each time.
-     */
+    /** Describes a failure on one line, in words that stay the same when it recurs, and never by its class alone. */
     public static String brief(@Nullable Throwable failure) {
         if (failure == null) {
             return "it ended";
         }
-        String name = failure.getClass().getSimpleName();
-        boolean isForPeople = failure instanceof SocketException || failure instanceof SSLException;
-        return isForPeople ? name + ": " + LogText.oneLine(String.valueOf(failure.getMessage())) : name;
+        String fallback = null;
+        for (Throwable each = failure; each != null; each = each.getCause()) {
+            if (hasReadableMessage(each)) {
+                String message = LogText.oneLine(String.valueOf(each.getMessage()));
+                return each instanceof RaftTransportException
+                        ? message
+                        : each.getClass().getSimpleName() + ": " + ELAPSED.matcher(message).replaceAll("");
+            }
+            if (each instanceof EOFException || each instanceof ClosedChannelException) {
+                fallback = "the connection was closed";
+            } else if (each instanceof TimeoutException || each instanceof SocketTimeoutException) {
+                fallback = "timed out";
+            }
+        }
+        if (fallback != null) {
+            return fallback;
+        }
+        StackTraceElement[] stack = failure.getStackTrace();
+        return "unexpected " + failure.getClass().getSimpleName() + (stack.length == 0 ? "" : " at " + stack[0]);
+    }
+
+    private static boolean hasReadableMessage(Throwable failure) {
+        String message = failure.getMessage();
+        return message != null
+                && !message.isBlank()
+                && !message.equals(String.valueOf(failure.getCause()))
+                && (failure instanceof RaftTransportException
+                        || !OBJECT_DUMP.matcher(message).find());
     }
 }

@@ -2,10 +2,10 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.StreamType;
 import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -122,7 +122,7 @@ final class StreamConnection implements InboundStream {
                                 type.label(),
                                 peer.id(),
                                 address,
-                                cause instanceof RaftTransportException ? cause.getMessage() : cause.toString(),
+                                Failures.brief(cause),
                                 end));
     }
 

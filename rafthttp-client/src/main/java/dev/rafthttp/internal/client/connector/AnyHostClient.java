@@ -2,13 +2,17 @@ package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.UrlHost;
 import java.net.URI;
+import org.eclipse.jetty.client.Connection;
+import org.eclipse.jetty.client.Destination;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.HttpClientTransport;
+import org.eclipse.jetty.client.Origin;
 import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.transport.HttpResponse;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.component.LifeCycle;
 
 /**
@@ -62,6 +66,18 @@ public class AnyHostClient extends HttpClient {
         // Any other is a copy that Jetty passes on after "Expect: 100-continue" has failed, which ends the connection.
         if (response instanceof HttpResponse arriving) {
             arriving.addHeader(HttpFields.CONNECTION_CLOSE);
+        }
+    }
+
+    @Override
+    public void newConnection(Destination destination, Promise<Connection> promise) {
+        if (destination.getProxy() instanceof ForwardProxy proxy) {
+            Origin.Address server = destination.getOrigin().getAddress();
+            super.newConnection(
+                    destination,
+                    Promise.from(promise::succeeded, failure -> promise.failed(proxy.explain(server, failure))));
+        } else {
+            super.newConnection(destination, promise);
         }
     }
 

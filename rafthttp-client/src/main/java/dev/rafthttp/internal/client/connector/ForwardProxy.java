@@ -1,16 +1,25 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.UrlHost;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.ProxyUrl;
 import java.net.URI;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.client.Connection;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.HttpProxy;
+import org.eclipse.jetty.client.HttpResponseException;
 import org.eclipse.jetty.client.Origin;
+import org.eclipse.jetty.client.Request;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ClientConnectionFactory;
 import org.eclipse.jetty.util.Promise;
 
@@ -19,13 +28,57 @@ import org.eclipse.jetty.util.Promise;
  * requests could buffer the streams. Immutable.
  */
 public final class ForwardProxy extends HttpProxy {
-    private ForwardProxy(UrlHost host) {
+    /** The value of {@code Proxy-Authorization}; empty without credentials. */
+    private final Optional<String> authorization;
+
+    private ForwardProxy(UrlHost host, Optional<String> authorization) {
         super(host.name(), host.port());
+        this.authorization = authorization;
     }
 
-    /** Makes a client use the proxy at {@code http://host:port} for all requests. */
+    /** Makes a client use the proxy at {@code http://[user:password@]host:port} for all requests. */
     public static void use(HttpClient client, URI url) {
-        client.getProxyConfiguration().addProxy(new ForwardProxy(UrlHost.of(url)));
+        ProxyUrl parts = ProxyUrl.of(url);
+        ForwardProxy proxy = new ForwardProxy(parts.host(), parts.basicAuthorization());
+        client.getProxyConfiguration().addProxy(proxy);
+        client.getRequestListeners().addBeginListener(proxy::authorize);
+    }
+
+    /** Only on {@code CONNECT}, because all other requests pass through the tunnel and reach the peer. */
+    private void authorize(Request request) {
+        if (HttpMethod.CONNECT.is(request.getMethod())) {
+            authorization.ifPresent(
+                    value -> request.headers(fields -> fields.put(HttpHeader.PROXY_AUTHORIZATION, value)));
+        }
+    }
+
+    /** Says why there is no tunnel to a server. */
+    PeerUnreachableException explain(Origin.Address server, Throwable failure) {
+        String proxy = "the forward proxy at " + getAddress().asString();
+        if (failure instanceof HttpResponseException rejected
+                && rejected.getResponse().getStatus() >= HttpStatus.MULTIPLE_CHOICES_300) {
+            int status = rejected.getResponse().getStatus();
+            return new PeerUnreachableException(
+                    proxy + " responded to CONNECT " + server.asString() + " with " + status + " "
+                            + HttpStatus.getMessage(status) + ": " + likelyCause(status, server),
+                    failure);
+        }
+        return new PeerUnreachableException(proxy + " opened no tunnel: " + Failures.brief(failure), failure);
+    }
+
+    private String likelyCause(int status, Origin.Address server) {
+        if (status == HttpStatus.PROXY_AUTHENTICATION_REQUIRED_407 || status == HttpStatus.UNAUTHORIZED_401) {
+            return authorization.isPresent()
+                    ? "it rejects the user or password, or needs another scheme than Basic"
+                    : "it needs credentials; put them into its URL, as in http://USER:PASSWORD@HOST:PORT";
+        }
+        if (status == HttpStatus.FORBIDDEN_403) {
+            return "its rules must allow CONNECT to port " + server.getPort()
+                    + " from this host (Squid allows only 443 by default; see its acl SSL_ports)";
+        }
+        return HttpStatus.isServerError(status) && status != HttpStatus.NOT_IMPLEMENTED_501
+                ? "it probably cannot resolve or reach the peer"
+                : "it may not support CONNECT";
     }
 
     @Override

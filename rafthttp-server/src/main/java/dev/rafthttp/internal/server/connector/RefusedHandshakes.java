@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.internal.tls.PeerNotAllowedException;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import java.net.SocketAddress;
@@ -99,7 +100,7 @@ final class RefusedHandshakes implements SslHandshakeListener {
     void log(SocketAddress from, Throwable failure) {
         count.increment();
         String message = failure.getMessage();
-        String said = LogText.oneLine(message == null ? failure.toString() : message);
+        String said = LogText.oneLine(message == null ? Failures.brief(failure) : message);
         Reason reason = Reason.of(failure, said);
         long suppressed = Objects.requireNonNull(logs.get(reason)).acquire();
         if (suppressed >= 0) {

@@ -82,6 +82,6 @@ class RefusedHandshakesTest {
     void shouldSayWhatItIsWhenAFailureHasNoMessage() {
         handshakes.log(new InetSocketAddress("192.0.2.7", 1), new IOException());
 
-        assertThat(log.warnings()).singleElement().asString().contains("TLS failed (java.io.IOException)");
+        assertThat(log.warnings()).singleElement().asString().contains("TLS failed (unexpected IOException at ");
     }
 }

@@ -1,0 +1,52 @@
+package dev.rafthttp.internal.util;
+
+import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The URL of a forward proxy, {@code http://[user:password@]host:port}. Neither its errors nor its text show the
+ * credentials.
+ *
+ * @param basicAuthorization the value of {@code Proxy-Authorization} by RFC 7617; empty without credentials
+ */
+public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
+    /** @throws IllegalArgumentException if the URL has another form */
+    public static ProxyUrl of(URI url) {
+        String authority = Objects.requireNonNullElse(url.getRawAuthority(), "");
+        int at = authority.lastIndexOf('@');
+        Optional<String> userInfo = at < 0 ? Optional.empty() : Optional.of(authority.substring(0, at));
+        URI address = userInfo.map(given -> URI.create(url.toString().replace("//" + given + "@", "//")))
+                .orElse(url);
+        if (address.toString().contains("@")) {
+            throw invalid(url, "percent-encode '/', '?' and '#' in its user and password");
+        }
+        if (!"http".equalsIgnoreCase(url.getScheme())) {
+            throw invalid(url, "its scheme is not http");
+        }
+        PeerUrls.reasonAgainst(address).ifPresent(reason -> {
+            throw invalid(url, reason);
+        });
+        return new ProxyUrl(UrlHost.of(address), userInfo.map(ProxyUrl::basic));
+    }
+
+    private static IllegalArgumentException invalid(URI url, String reason) {
+        return new IllegalArgumentException("forward proxy \"" + PeerUrls.redact(url)
+                + "\" is not of the form http://[user:password@]host:port: " + reason);
+    }
+
+    private static String basic(String rawUserInfo) {
+        // Unlike in a form, '+' stands for itself.
+        String credentials = URLDecoder.decode(rawUserInfo.replace("+", "%2B"), StandardCharsets.UTF_8);
+        String pair = credentials.contains(":") ? credentials : credentials + ":";
+        return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public String toString() {
+        return "http://" + host.name() + ":" + host.port();
+    }
+}

@@ -1,0 +1,157 @@
+package dev.rafthttp.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.network.Pair.Load;
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.Logger;
+
+/** Two members that reach each other through Squid, which needs credentials and allows only their ports. */
+@Tag("network")
+class SquidIT {
+    private static final String PASSWORD = "s3cr@t+/";
+    private static final String CREDENTIALS = "raft:s3cr%40t+%2F@";
+
+    private static final URI PROXY = FreeUrls.next();
+    private static final URI LEADER = FreeUrls.next();
+    private static final URI FOLLOWER = FreeUrls.next();
+
+    /** Allowed, but nobody listens. */
+    private static final URI DOWN = FreeUrls.next();
+
+    @TempDir
+    private static Path directory;
+
+    private static ChildProcess squid;
+
+    private final LogLines log = LogLines.named(Logger.ROOT_LOGGER_NAME);
+
+    @BeforeAll
+    static void startSquid() throws IOException {
+        // When root starts Squid, its helpers run as another user.
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path passwords = Files.writeString(
+                directory.resolve("passwords"),
+                "raft:" + Command.of("openssl", "passwd", "-apr1", PASSWORD).check());
+        Files.setPosixFilePermissions(passwords, PosixFilePermissions.fromString("rw-r--r--"));
+        Files.writeString(
+                directory.resolve("squid.conf"),
+                Files.readString(Checkout.resolve("tests/network/proxies/squid/squid.conf"))
+                                .replace(" 2380", " " + LEADER.getPort() + " " + FOLLOWER.getPort() + " " + DOWN.getPort())
+                                .replace("10.0.0.1:3128", PROXY.getAuthority())
+                                .replace("/etc/squid/passwords", passwords.toString())
+                        + """
+                        pid_filename none
+                        cache_log /dev/null
+                        access_log none
+                        netdb_filename none
+                        pinger_enable off
+                        shutdown_lifetime 0 seconds
+                        """);
+        squid = Command.of(Command.find("squid"), "-N", "-d1", "-n", "rafthttp" + PROXY.getPort(), "-f", "squid.conf")
+                .in(directory)
+                .start(directory.resolve("squid.log"));
+        await("Squid listens").ignoreExceptionsInstanceOf(IOException.class).until(() -> {
+            assertThat(squid.isAlive()).as(squid.output()).isTrue();
+            try (Socket socket = new Socket(PROXY.getHost(), PROXY.getPort())) {
+                return socket.isConnected();
+            }
+        });
+    }
+
+    @AfterAll
+    static void stopSquid() {
+        // SIGTERM first, or Squid leaves its shared memory behind.
+        squid.process().destroy();
+        if (!squid.endsWithin(Duration.ofSeconds(10))) {
+            squid.kill();
+        }
+    }
+
+    @AfterEach
+    void checkThatNoPasswordIsLogged() {
+        log.close();
+        assertThat(log.texts()).noneMatch(line -> line.contains("s3cr"));
+    }
+
+    private static Pair pair(String credentials, URI proxy, Dialect dialect) {
+        URI url = URI.create("http://" + credentials + proxy.getAuthority());
+        return new Pair(
+                LEADER, FOLLOWER, directory, builder -> builder.forwardProxy(url).peerDialect(dialect));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldCarryMessagesAndSnapshotsWhenTheCredentialsAreRight(Dialect dialect) {
+        try (Pair pair = pair(CREDENTIALS, PROXY, dialect)) {
+            pair.connect(LEADER, FOLLOWER);
+            pair.awaitAttached();
+
+            pair.send(new Load(300, 100, 1 << 20), Duration.ofSeconds(2)).join();
+
+            await().untilAsserted(() -> assertThat(pair.missing()).isZero());
+            assertThat(pair.apps.received()).isEqualTo(600);
+            assertThat(pair.mode()).isEqualTo("streams");
+            assertThat(pair.sendSnapshot(4 << 20)).succeedsWithin(Duration.ofMinutes(1));
+        }
+    }
+
+    private void assertLogged(String credentials, URI proxy, URI follower, String... words) {
+        try (Pair pair = pair(credentials, proxy, Dialect.PUSH)) {
+            pair.connect(LEADER, follower);
+
+            await().untilAsserted(() -> assertThat(log.warnings())
+                    .anySatisfy(line -> assertThat(line)
+                            .contains("the forward proxy at " + proxy.getAuthority())
+                            .contains(words)));
+        }
+    }
+
+    @Test
+    void shouldNameThePortWhenSquidDoesNotAllowIt() {
+        URI other = FreeUrls.next();
+
+        assertLogged(CREDENTIALS, PROXY, other, "403 Forbidden", "must allow CONNECT to port " + other.getPort());
+    }
+
+    @Test
+    void shouldAskForCredentialsWhenThereAreNone() {
+        assertLogged("", PROXY, FOLLOWER, "407", "it needs credentials");
+    }
+
+    @Test
+    void shouldBlameTheCredentialsWhenTheyAreWrong() {
+        assertLogged("raft:s3cret@", PROXY, FOLLOWER, "407", "it rejects the user or password");
+    }
+
+    @Test
+    void shouldBlameThePeerWhenSquidCannotReachIt() {
+        assertLogged(CREDENTIALS, PROXY, DOWN, "503", "cannot resolve or reach the peer");
+    }
+
+    @Test
+    void shouldBlameTheProxyWhenItIsDown() {
+        assertLogged(CREDENTIALS, DOWN, FOLLOWER, "Connection refused");
+    }
+}
