@@ -40,14 +40,13 @@ public final class PeerUrls {
 
     private static Optional<String> errorIn(URI url) {
         return reasonAgainst(url)
-                .map(reason ->
-                        "peer URL \"" + redact(url) + "\" is not of the form http://host:port or https://host:port: "
-                                + reason);
+                .map(reason -> "peer URL \"" + redact(url.toString())
+                        + "\" is not of the form http://host:port or https://host:port: " + reason);
     }
 
-    /** The text of a URL, however malformed, without its user and password. */
-    static String redact(URI url) {
-        return url.toString().replaceFirst("^(\\w+://)?.*@", "$1***@");
+    /** The text of a URL, however malformed, with {@code ***} in place of a user and password. For errors and logs. */
+    public static String redact(String url) {
+        return url.replaceFirst("(?s)^(.*?://)?.*@", "$1***@");
     }
 
     /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */

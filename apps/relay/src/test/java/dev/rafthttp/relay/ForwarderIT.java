@@ -11,10 +11,8 @@ import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
-import org.assertj.core.api.InstanceOfAssertFactories;
 import org.eclipse.jetty.server.Response;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,16 +139,14 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldPassEachPieceOnAtOnceWhenBothBodiesAreChunkedAndSlow() {
+    void shouldPassTheWholeRequestAndEachPieceOfTheResponseWhenBothAreSlow() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("POST /other HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n3\nabc\n");
+            client.send("POST /other HTTP/1.1\nHost: a\nExpect: 100-continue\nContent-Length: 5\n\n");
+            assertThat(client.headers()).startsWith("HTTP/1.1 100 ");
+            client.send("abc").send("de");
             try (RawConnection next = origin.accept()) {
-                assertThat(lower(next.headers()))
-                        .contains("transfer-encoding: chunked")
-                        .doesNotContain("content-length");
-                assertThat(next.text(6)).isEqualTo("3\nabc");
-                client.send("2\nde\n0\n\n");
-                assertThat(new String(next.chunks(), StandardCharsets.US_ASCII)).isEqualTo("de");
+                assertThat(lower(next.headers())).contains("content-length: 5").doesNotContain("expect");
+                assertThat(next.text(5)).isEqualTo("abcde");
 
                 next.send("HTTP/1.1 200 OK\nTransfer-Encoding: chunked\n\n4\nwxyz\n");
                 assertThat(lower(client.headers())).contains("transfer-encoding: chunked");
@@ -158,6 +154,18 @@ class ForwarderIT {
                 next.send("0\n\n");
                 assertThat(client.chunks()).isEmpty();
             }
+        }
+    }
+
+    /** A client that writes all of its request before it reads. */
+    @Test
+    void shouldBeHeardToRespond413WhenTheWholeBodyIsWrittenFirst() {
+        byte[] body = new byte[32 << 20];
+        try (RawConnection client = RawConnection.to(frontend)) {
+            client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: " + body.length + "\n\n")
+                    .send(body);
+
+            assertThat(client.headers()).startsWith("HTTP/1.1 413 ").contains("Connection: close\n");
         }
     }
 
@@ -243,20 +251,21 @@ class ForwarderIT {
     }
 
     @Test
-    void shouldCloseTheNextHopsConnectionWhenTheSenderBreaksWithinItsBody() {
+    void shouldNotReachTheMemberWhenTheSenderBreaksWithinItsBody() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc");
+            client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc").endOutput();
+            assertThat(client.isHungUpOn()).isTrue();
+        }
+        try (RawConnection client = RawConnection.to(frontend)) {
+            client.send("GET /version HTTP/1.1\nHost: a\n\n");
             try (RawConnection next = origin.accept()) {
-                assertThat(lower(next.headers())).contains("content-length: 10");
-                assertThat(next.text(3)).isEqualTo("abc");
-                client.reset();
-                assertThat(next.rest()).isEmpty();
+                assertThat(next.headers()).startsWith("GET /version ");
             }
         }
     }
 
     @Test
-    void shouldSayOnceInAWhileThatTheNextHopIsAwayWhenManyAskForIt() {
+    void shouldNotWarnForEachRequestWhenTheNextHopIsDown() {
         origin.close();
         try (LogLines log = LogLines.of(Forwarder.class);
                 LogLines jetty = LogLines.of(Response.class)) {
@@ -267,12 +276,7 @@ class ForwarderIT {
                 }
             }
 
-            assertThat(log.warnings())
-                    .hasSizeBetween(1, 5)
-                    .first(InstanceOfAssertFactories.STRING)
-                    .startsWith(
-                            "no response to GET " + origin.url() + "/version, whose sender's connection is closed: ")
-                    .contains("Connection refused");
+            assertThat(log.warnings()).isEmpty();
             assertThat(jetty.all()).isEmpty();
         }
     }

@@ -156,8 +156,10 @@ class GoldenRelayIT {
             Thread sending = new Thread(() -> client.send(body), "sender");
             sending.start();
             try (RawConnection next = target.accept()) {
-                assertThat(next.headers()).startsWith("POST " + path + " ");
-                assertThat(next.bytes(body.length)).isEqualTo(body);
+                String headers = next.headers();
+                assertThat(headers).startsWith("POST " + path + " ");
+                assertThat(headers.contains("chunked") ? next.chunks() : next.bytes(body.length))
+                        .isEqualTo(body);
                 next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
                 assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
             }

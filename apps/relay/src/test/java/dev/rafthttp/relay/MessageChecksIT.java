@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What b sends is checked before the tap, a fault rule or the stream to a gets it. The test simulates both members. */
 class MessageChecksIT {
     private static final String TERM_AS_BYTES = "2200";
-    private static final String WIDE_TAG_OF_FROM = "180c98808080100b";
     private static final String UNKNOWN_TYPE_TOO = "0863";
     private static final String VALID = "valid";
     private static final String INVALID = "wrong";
@@ -131,24 +130,8 @@ class MessageChecksIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"/raft", "/raft/snapshot"})
-    void shouldRefuseAPostWhenTheMemberWouldGetOtherHeadersThanWereChecked(String path) {
-        for (String header : List.of(
-                "X-Server-From: c",
-                "x-etcd-cluster-id: beef",
-                "X-Server-Version: 3.5.0",
-                "X-Min-Cluster-Version: 3.0.0\nX-Min-Cluster-Version: 9.0.0",
-                "Connection: X-Server-From",
-                "Connection: keep-alive, x-etcd-cluster-id")) {
-            assertResponse(400, path, INVALID, headers -> headers.replace("\n\n", "\n" + header + "\n\n"), "");
-        }
-
-        assertOnlyTheNextPostPasses();
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"/raft", "/raft/snapshot"})
     void shouldRefuseAPostWhenEtcdWouldReadItsMessageDifferently(String path) {
-        for (String more : List.of(TERM_AS_BYTES, WIDE_TAG_OF_FROM, UNKNOWN_TYPE_TOO)) {
+        for (String more : List.of(TERM_AS_BYTES, UNKNOWN_TYPE_TOO)) {
             assertResponse(400, path, INVALID, headers -> headers, more);
         }
 

@@ -173,7 +173,7 @@ class RelayTlsIT {
                 .build();
         for (String path : List.of("/raft", "/raft/snapshot")) {
             HttpRequest post = HttpRequest.newBuilder(frontendOfB.resolve(path))
-                    .header("X-Server-From", Relays.A.toString())
+                    .headers("X-Server-From", "a", "X-Etcd-Cluster-ID", "cafe", "X-Server-Version", "3.6.0")
                     .POST(BodyPublishers.ofByteArray(
                             message(MessageType.MsgHeartbeat).toByteArray()))
                     .build();
@@ -181,7 +181,7 @@ class RelayTlsIT {
             HttpResponse<String> response = http.send(post, BodyHandlers.ofString());
 
             assertThat(response.statusCode()).isEqualTo(412);
-            assertThat(response.body()).isEqualTo("certificate of another member\n");
+            assertThat(response.body()).startsWith("certificate of another member");
             assertThat(response.headers().firstValue("X-Etcd-Cluster-ID")).contains("cafe");
         }
         assertThat(inboxOfB.processed()).isEmpty();

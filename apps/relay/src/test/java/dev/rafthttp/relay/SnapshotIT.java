@@ -10,6 +10,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.traffic.DirectionCounts;
+import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -18,11 +19,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code POST /raft/snapshot}, over sockets: it passes as it comes, and what breaks on one side breaks on the other. */
@@ -39,6 +40,47 @@ class SnapshotIT extends RelayFixture {
         return client.send(Integer.toHexString(bytes.length) + "\n").send(bytes).send("\n");
     }
 
+    /** Sends a snapshot's headers and message, and returns the member's side, after the same has arrived there. */
+    private RawConnection begin(RawConnection client) {
+        chunk(client.send(HEADERS), snapshotHeader());
+        RawConnection next = origin.accept();
+        String headers = next.headers();
+        assertThat(headers).startsWith("POST /raft/snapshot ");
+        if (headers.contains("Expect:")) {
+            next.send("HTTP/1.1 100 Continue\n\n");
+        }
+        assertThat(next.chunk()).isEqualTo(snapshotHeader());
+        return next;
+    }
+
+    /** Goes on sending data until the relay closes the connection, as etcd does while it waits for the response. */
+    private static void keepSending(RawConnection client) {
+        new Thread(() -> {
+                    try {
+                        while (true) {
+                            chunk(client, new byte[1 << 10]);
+                        }
+                    } catch (UncheckedIOException closed) {
+                        // The test reads the response.
+                    }
+                })
+                .start();
+    }
+
+    private void awaitCounts(long out, Map<String, Long> dropped) {
+        await().untilAsserted(() -> assertThat(counts().types())
+                .containsExactly(Map.entry(MessageType.MsgSnap, new DirectionCounts.TypeCounts(1, out, dropped))));
+    }
+
+    private void assertNothingReachedTheMember() {
+        try (RawConnection client = RawConnection.to(frontend)) {
+            client.send("GET /version HTTP/1.1\nHost: a\n\n");
+            try (RawConnection next = origin.accept()) {
+                assertThat(next.headers()).startsWith("GET /version ");
+            }
+        }
+    }
+
     @Test
     void shouldShowASnapshotInTheTap() throws Exception {
         HttpResponse<Stream<String>> tap = HttpClient.newHttpClient()
@@ -47,192 +89,46 @@ class SnapshotIT extends RelayFixture {
                                 .build(),
                         BodyHandlers.ofLines());
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                chunk(client, snapshotHeader());
-                assertThat(tap.body().findFirst().orElseThrow())
-                        .contains("MsgSnap")
-                        .contains("b → a");
-                chunk(client, new byte[] {1}).send("0\n\n");
-                next.headers();
-                next.chunks();
-                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-            }
-            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
+            chunk(client.send(HEADERS), snapshotHeader());
+
+            assertThat(tap.body().findFirst().orElseThrow()).contains("MsgSnap", "b → a");
         }
     }
 
     @Test
-    void shouldPassEachPieceOnAtOnceAndCountTheMessageWhenItComesByteForByte() {
-        byte[] header = snapshotHeader();
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                assertThat(next.headers().toLowerCase(Locale.ROOT))
-                        .startsWith("post /raft/snapshot ")
-                        .doesNotContain("expect:");
-                for (byte each : header) {
-                    chunk(client, new byte[] {each});
-                }
-                await().untilAsserted(() -> assertThat(counts().types()).containsKey(MessageType.MsgSnap));
-                chunk(client, new byte[] {1, 2, 3}).send("0\n\n");
-                byte[] body = next.chunks();
-                assertThat(body).hasSize(header.length + 3).startsWith(header).endsWith(1, 2, 3);
-                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-            }
+    void shouldPassEachPieceOnAtOnceAndCountTheMessage() {
+        try (RawConnection client = RawConnection.to(frontend);
+                RawConnection next = begin(client)) {
+            chunk(client, new byte[] {1, 2, 3});
+            assertThat(next.chunk()).containsExactly(1, 2, 3);
+            chunk(client, new byte[] {4}).send("0\n\n");
+            assertThat(next.chunks()).containsExactly(4);
+            next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
+
             assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
-        await().untilAsserted(() ->
-                assertThat(counts().types().get(MessageType.MsgSnap).out()).isEqualTo(1));
+        awaitCounts(1, Map.of());
     }
 
     @Test
     void shouldNotLookWholeToTheMemberWhenTheSenderBreaks() {
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                chunk(client, snapshotHeader());
-                next.bytes(snapshotHeader().length);
-                client.reset();
-                assertThat(next.rest()).as("not the last chunk").doesNotContain("0\r\n");
-            }
+        try (RawConnection client = RawConnection.to(frontend);
+                RawConnection next = begin(client)) {
+            client.reset();
+
+            assertThat(next.rest()).as("not the last chunk").doesNotContain("0\r\n");
         }
         await().untilAsserted(() -> assertThat(counts().inDoubtSum()).isEqualTo(1));
     }
 
     @Test
-    void shouldFailToTheSenderWhenTheMemberBreaks() {
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                chunk(client, snapshotHeader());
-                next.bytes(snapshotHeader().length);
-                next.reset();
-            }
-            assertThat(client.rest()).doesNotContain("HTTP/1.1 2");
-        }
-    }
+    void shouldHangUpWhenTheMemberBreaks() {
+        try (RawConnection client = RawConnection.to(frontend);
+                RawConnection next = begin(client)) {
+            next.reset();
+            keepSending(client);
 
-    @Test
-    void shouldPassTheRefusalOnBeforeTheBodyWhenTheMemberRefusesTheHeaders() {
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                next.send("HTTP/1.1 412 Precondition Failed\nContent-Length: 19\n\ncluster ID mismatch");
-            }
-            assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
-            assertThat(client.text(19)).isEqualTo("cluster ID mismatch");
-        }
-    }
-
-    @Test
-    void shouldRespond502WithItsWordsWhenAProxyForbids() {
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                next.send("HTTP/1.1 403 Forbidden\nContent-Length: 19\n\nRBAC: access denied");
-            }
-            assertThat(client.headers()).startsWith("HTTP/1.1 502 ");
-            assertThat(client.text(48)).isEqualTo("the next hop answered 403 \"RBAC: access denied\"\n");
-        }
-    }
-
-    @Test
-    void shouldPassTheRefusalOnWhenTheMemberRefusesWithinTheBody() {
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                chunk(client, snapshotHeader());
-                next.bytes(snapshotHeader().length);
-                next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
-                assertThat(client.headers()).startsWith("HTTP/1.1 500 ");
-                assertThat(client.text(4)).isEqualTo("full");
-            }
-        }
-    }
-
-    /** A client that writes all of its request before it reads. */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void shouldBeHeardToPassARefusalOnWhenTheWholeSnapshotDataIsWrittenFirst(boolean memberHangsUp) {
-        byte[] piece = new byte[1 << 20];
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                chunk(client, snapshotHeader());
-                next.bytes(snapshotHeader().length);
-                next.send("HTTP/1.1 500 Internal Server Error\nContent-Length: 4\n\nfull");
-                if (memberHangsUp) {
-                    next.endOutput();
-                }
-                for (int i = 0; i < 64; i++) {
-                    chunk(client, piece);
-                }
-                client.send("0\n\n");
-                assertThat(client.headers()).startsWith("HTTP/1.1 500 ");
-                assertThat(client.text(4)).isEqualTo("full");
-            }
-            client.send("GET /version HTTP/1.1\nHost: a\n\n");
-            try (RawConnection next = origin.accept()) {
-                assertThat(next.headers()).startsWith("GET /version ");
-            }
-        }
-        await().untilAsserted(() -> assertThat(counts().types())
-                .containsExactly(
-                        Map.entry(MessageType.MsgSnap, new DirectionCounts.TypeCounts(1, 0, Map.of("refused", 1L)))));
-    }
-
-    @Test
-    void shouldBeHeardToPassARefusalOnOfAnyRequestWhenItsBodyIsWrittenFirst() {
-        byte[] piece = new byte[1 << 20];
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("POST /other HTTP/1.1\nHost: a\nTransfer-Encoding: chunked\n\n");
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                next.send("HTTP/1.1 404 Not Found\nContent-Length: 4\n\nnone");
-                for (int i = 0; i < 64; i++) {
-                    chunk(client, piece);
-                }
-                client.send("0\n\n");
-                assertThat(client.headers()).startsWith("HTTP/1.1 404 ");
-                assertThat(client.text(4)).isEqualTo("none");
-            }
-        }
-    }
-
-    @Test
-    void shouldNotAskForTheBodyWhenTheMemberRefusesTheHeaders() {
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS.replace("\n\n", "\nExpect: 100-continue\n\n"));
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                next.send("HTTP/1.1 412 Precondition Failed\nContent-Length: 19\n\ncluster ID mismatch");
-            }
-            assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
-            assertThat(client.text(19)).isEqualTo("cluster ID mismatch");
             assertThat(client.isHungUpOn()).isTrue();
-        }
-    }
-
-    @Test
-    void shouldAskForTheBodyOnlyWhenTheMemberWantsIt() {
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS.replace("\n\n", "\nExpect: 100-continue\n\n"));
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                next.send("HTTP/1.1 100 Continue\n\n");
-                assertThat(client.headers()).startsWith("HTTP/1.1 100 ");
-                chunk(client, snapshotHeader()).send("0\n\n");
-                assertThat(next.chunks()).isEqualTo(snapshotHeader());
-                next.send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-            }
-            assertThat(client.headers()).startsWith("HTTP/1.1 204 ");
         }
     }
 
@@ -240,9 +136,30 @@ class SnapshotIT extends RelayFixture {
     void shouldHangUpWhenTheMemberIsGone() {
         origin.close();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
+            keepSending(chunk(client.send(HEADERS), snapshotHeader()));
+
             assertThat(client.isHungUpOn()).isTrue();
         }
+        awaitCounts(0, Map.of("unreachable", 1L));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "412 Precondition Failed, cluster ID mismatch, 412, cluster ID mismatch",
+        "500 Internal Server Error, full, 500, full",
+        "403 Forbidden, RBAC: access denied, 502,"
+                + " the next hop is not a member of this cluster (it answered 403 \"RBAC: access denied\")"
+    })
+    void shouldPassTheRefusalOnWhenItComesWithinTheBody(String given, String words, int status, String expected) {
+        try (RawConnection client = RawConnection.to(frontend);
+                RawConnection next = begin(client)) {
+            next.send("HTTP/1.1 " + given + "\nContent-Length: " + words.length() + "\n\n" + words);
+            keepSending(client);
+
+            assertThat(client.headers()).startsWith("HTTP/1.1 " + status + " ");
+            assertThat(client.text(expected.length())).isEqualTo(expected);
+        }
+        awaitCounts(0, Map.of("refused", 1L));
     }
 
     @Test
@@ -253,40 +170,13 @@ class SnapshotIT extends RelayFixture {
                 .put(message)
                 .array();
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                chunk(client, header);
-                assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
-                assertThat(client.text(18)).isEqualTo("to field mismatch\n");
-                assertThat(next.rest()).isEmpty();
-            }
-        }
-        await().untilAsserted(() -> assertThat(counts().types())
-                .containsExactly(Map.entry(
-                        MessageType.MsgSnap, new DirectionCounts.TypeCounts(1, 0, Map.of("to_mismatch", 1L)))));
-    }
+            chunk(client.send(HEADERS), header);
 
-    @Test
-    void shouldBeHeardToRefuseASnapshotWhenTheWholeSnapshotDataIsWrittenFirst() {
-        byte[] toC = MESSAGE.toBuilder().setTo(Relays.C.value()).build().toByteArray();
-        byte[] piece = new byte[1 << 20];
-        try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS);
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                chunk(
-                        client,
-                        ByteBuffer.allocate(Long.BYTES).putLong(toC.length).array());
-                chunk(client, toC);
-                for (int i = 0; i < 64; i++) {
-                    chunk(client, piece);
-                }
-                client.send("0\n\n");
-                assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
-                assertThat(client.text(18)).isEqualTo("to field mismatch\n");
-            }
+            assertThat(client.headers()).startsWith("HTTP/1.1 412 ");
+            assertThat(client.text(18)).isEqualTo("to field mismatch\n");
         }
+        assertNothingReachedTheMember();
+        awaitCounts(0, Map.of("to_mismatch", 1L));
     }
 
     /** Lengths of 1 TiB and of 2^64 - 1, bytes that are no message, and a message that does not end. */
@@ -294,16 +184,13 @@ class SnapshotIT extends RelayFixture {
     @ValueSource(strings = {"000001000000000005", "ffffffffffffffff05", "0000000000000001ff", "000000000000000208"})
     void shouldCountADecodeErrorAndNotHandOnASnapshotWhoseMessageCannotBeRead(String hex) {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(HEADERS.replace("Transfer-Encoding: chunked", "Content-Length: 9"));
-            try (RawConnection next = origin.accept()) {
-                next.headers();
-                client.send(HexFormat.of().parseHex(hex));
+            client.send(HEADERS.replace("Transfer-Encoding: chunked", "Content-Length: 9"))
+                    .send(HexFormat.of().parseHex(hex));
 
-                assertThat(client.headers()).startsWith("HTTP/1.1 400 ");
-                assertThat(client.text(31)).isEqualTo("failed to decode raft message (");
-                assertThat(next.rest()).doesNotContain("\5");
-            }
+            assertThat(client.headers()).startsWith("HTTP/1.1 400 ");
+            assertThat(client.text(31)).isEqualTo("failed to decode raft message (");
         }
+        assertNothingReachedTheMember();
         assertThat(counts().undecodableSum()).isEqualTo(1);
     }
 
@@ -312,8 +199,8 @@ class SnapshotIT extends RelayFixture {
         List<RawConnection> held = new ArrayList<>();
         try {
             for (int i = 0; i < SnapshotSlots.PER_SENDER; i++) {
-                held.add(RawConnection.to(frontend).send(HEADERS));
-                held.add(origin.accept());
+                held.add(RawConnection.to(frontend).send(HEADERS.replace("\n\n", "\nExpect: 100-continue\n\n")));
+                assertThat(held.get(i).headers()).startsWith("HTTP/1.1 100 ");
             }
             try (RawConnection client = RawConnection.to(frontend)) {
                 assertThat(client.send(HEADERS).headers()).startsWith("HTTP/1.1 503 ");

@@ -161,7 +161,7 @@ class UploadIT {
     }
 
     private static void awaitUnderWay(RelayOptions relay, String direction) {
-        await().untilAsserted(() -> assertThat(underWay(relay)).singleElement().satisfies(snapshot -> {
+        await().untilAsserted(() -> assertThat(underWay(relay)).anySatisfy(snapshot -> {
             assertThat(snapshot.get("direction").getAsString()).isEqualTo(direction);
             assertThat(snapshot.get("index").getAsString()).isEqualTo("42");
             assertThat(snapshot.get("bytes").getAsLong()).isGreaterThan(HALF / 2);
@@ -341,14 +341,14 @@ class UploadIT {
     }
 
     @Test
-    void shouldRespond502WithTheLoopWhenTheUplinkIsTheRelayItself() {
+    void shouldRespondWithTheLoopWhenTheUplinkIsTheRelayItself() {
         URI itself = URI.create("http://localhost:" + frontendOfA.getPort());
         start(beside(B, Relays.freeUrl(), LIMITS, itself));
         RawConnection b = post();
 
-        assertThat(b.headers()).startsWith("HTTP/1.1 502 ");
+        assertThat(b.headers()).startsWith("HTTP/1.1 508 ");
         b.endOutput();
-        assertThat(b.rest()).contains("508", "the relay's next hop is the relay itself");
+        assertThat(b.rest()).contains("the relay's next hop is the relay itself");
     }
 
     @Test

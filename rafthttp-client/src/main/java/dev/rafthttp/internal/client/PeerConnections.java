@@ -4,18 +4,24 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.Dialers;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.eclipse.jetty.client.HttpClient;
 
 /** A peer, together with everything that dials it: its streams, posts, snapshots and prober. Any thread. */
 final class PeerConnections {
 
+    private final Poster poster;
     private final Peer peer;
     private final Dialers dialers;
     private final Prober prober;
@@ -32,18 +38,13 @@ final class PeerConnections {
             boolean remote) {
         // As etcd's ConnReadTimeout, which applies to posts too.
         long readNanos = environment.config().readTimeout().toNanos();
-        peer = new Peer(
-                environment,
+        poster = new HttpPoster(
+                http,
+                headers,
                 id,
-                urls,
-                dialect,
-                remote,
-                new HttpPoster(
-                        http,
-                        headers,
-                        id,
-                        dialect == Dialect.PUSH && environment.config().checksums() != Checksums.OFF,
-                        () -> peer().detector().closeNanos(readNanos)));
+                dialect == Dialect.PUSH && environment.config().checksums() != Checksums.OFF,
+                () -> peer().detector().closeNanos(readNanos));
+        peer = new Peer(environment, id, urls, dialect, remote, poster);
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(
@@ -60,6 +61,33 @@ final class PeerConnections {
 
     SnapshotSender snapshots() {
         return snapshots;
+    }
+
+    /** Posts a message past the peer's pipeline; see {@code StreamControl.post}. */
+    CompletionStage<Void> post(Message message, Runnable writing) {
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        poster.post(peer.urls().pick(), message, new Poster.Outcome() {
+            @Override
+            public void begun() {
+                writing.run();
+            }
+
+            @Override
+            public void delivered() {
+                result.complete(null);
+            }
+
+            @Override
+            public void refused(RaftTransportException cause) {
+                result.completeExceptionally(cause);
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                result.completeExceptionally(cause);
+            }
+        });
+        return result;
     }
 
     /** Begins to dial, unless the peer is a remote. */

@@ -9,6 +9,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Opens, fills and closes single streams of a manager's peers. Any thread; without state. */
@@ -39,6 +40,15 @@ final class PeerStreams implements StreamControl {
     @Override
     public CompletionStage<Void> sendWithBackpressure(Message message) {
         return peers.sendWithBackpressure(message);
+    }
+
+    @Override
+    public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
+        PeerConnections connections = peers.connections(envelope.peer());
+        return connections == null
+                ? CompletableFuture.failedStage(
+                        new PeerUnreachableException("member " + envelope.peer() + " is not a peer"))
+                : connections.post(envelope.message(), writing);
     }
 
     @Override

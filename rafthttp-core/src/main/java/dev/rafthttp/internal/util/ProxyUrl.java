@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.util;
 
+import dev.rafthttp.PeerUrls;
+import dev.rafthttp.UrlHost;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +36,7 @@ public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
     }
 
     private static IllegalArgumentException invalid(URI url, String reason) {
-        return new IllegalArgumentException("forward proxy \"" + PeerUrls.redact(url)
+        return new IllegalArgumentException("forward proxy \"" + PeerUrls.redact(url.toString())
                 + "\" is not of the form http://[user:password@]host:port: " + reason);
     }
 

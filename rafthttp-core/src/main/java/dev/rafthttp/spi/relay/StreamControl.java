@@ -47,6 +47,16 @@ public interface StreamControl {
      */
     CompletionStage<Void> sendWithBackpressure(Message message);
 
+    /**
+     * Posts a message of group 0 to its peer at once, for a {@link PostForwarder}. The message passes no queue and no
+     * listener, so the caller limits and counts such posts.
+     *
+     * @param writing run when there is a connection. If the post fails after that, the peer may have the message
+     * @return completes when the peer's Raft has taken the message. If the peer rejects it, the cause of the exception
+     *     is the {@link RefusalResponse}
+     */
+    CompletionStage<Void> post(Envelope envelope, Runnable writing);
+
     /** Closes a stream, or stops dialling it. Does nothing if there is none. */
     void close(MemberId peer, StreamType type, Direction direction, Throwable cause);
 }

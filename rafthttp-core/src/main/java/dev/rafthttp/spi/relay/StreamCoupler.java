@@ -43,6 +43,11 @@ public interface StreamCoupler extends TransportListener {
         return true;
     }
 
+    /** What takes posted messages and snapshots; empty: Raft and the transport's snapshot receiver do. */
+    default Optional<PostForwarder> forwarder() {
+        return Optional.empty();
+    }
+
     /** The etcd version that the transport announces to its peers; empty: that of its configuration. */
     default Optional<ServerVersion> announcedVersion() {
         return Optional.empty();

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.Batch.Position;
@@ -15,11 +14,9 @@ import dev.rafthttp.internal.util.LogText;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.regex.Pattern;
-import org.eclipse.jetty.util.BufferUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +32,7 @@ final class BatchPost implements ContentReader.Sink {
     private final Headers headers;
     private final BatchReceiver stream;
     private final MemoryBudget.Charge charge;
-    private final MinDataRate pace;
-    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private final BodyBuffer body;
 
     /** What the headers of a post say about its batch. */
     record Headers(String id, long offset, Position position) {
@@ -54,9 +50,7 @@ final class BatchPost implements ContentReader.Sink {
                             throw invalid(Protocol.POSITION + " " + LogText.quoted(named) + ": expected first or last");
                     };
             long length = request.getContentLengthLong();
-            if (length > Protocol.MAX_BATCH_BYTES) {
-                throw tooLarge(length);
-            }
+            BodyBuffer.checkLength(length, Protocol.MAX_BATCH_BYTES);
             if (position != Position.MIDDLE && length > 0) {
                 throw invalid("the " + named + " batch has " + length + " bytes: expected none");
             }
@@ -88,27 +82,17 @@ final class BatchPost implements ContentReader.Sink {
         this.headers = headers;
         this.stream = stream;
         this.charge = charge;
-        this.pace = new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
+        this.body = new BodyBuffer(
+                environment, Protocol.MAX_BATCH_BYTES, exchange.getRequest().getContentLengthLong(), charge);
     }
 
     private static RefusedException invalid(String why) {
         return new RefusedException(Refusal.INVALID_BATCH, why, why);
     }
 
-    private static RefusedException tooLarge(long bytes) {
-        String why = "a batch of at least " + bytes + " bytes, above the limit of " + Protocol.MAX_BATCH_BYTES;
-        return new RefusedException(Refusal.POST_TOO_LARGE, why, why);
-    }
-
     @Override
     public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
-        pace.arrived(arrived.remaining());
-        long size = (long) body.size() + arrived.remaining();
-        if (size > Protocol.MAX_BATCH_BYTES) {
-            throw tooLarge(size);
-        }
-        charge.cover(size);
-        BufferUtil.writeTo(arrived, body);
+        body.add(arrived);
         return true;
     }
 
@@ -117,7 +101,7 @@ final class BatchPost implements ContentReader.Sink {
         // From here on the stream keeps at most this one batch.
         charge.close();
         stream.receive(
-                new Batch(headers.offset, headers.position, ByteBuffer.wrap(body.toByteArray())),
+                new Batch(headers.offset, headers.position, ByteBuffer.wrap(body.take().toByteArray())),
                 responder(guard, exchange));
     }
 

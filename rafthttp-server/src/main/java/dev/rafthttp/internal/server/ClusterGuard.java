@@ -31,6 +31,7 @@ import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import java.net.URI;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -276,6 +277,26 @@ final class ClusterGuard {
                 .orElseThrow(() ->
                         new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(header) + " is not a member ID"));
         return Optional.of(known(id, request));
+    }
+
+    /**
+     * Checks the headers of {@code POST /raft} or {@code POST /raft/snapshot}.
+     *
+     * @return the sender; empty if the headers do not name it
+     */
+    Optional<Peer> checkPost(HttpServletRequest request, HttpServletResponse response) throws RefusedException {
+        if (!request.getMethod().equals("POST")) {
+            response.setHeader("Allow", "POST");
+            throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "expected POST");
+        }
+        response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
+        checkCluster(request);
+        Optional<Peer> sender = postSender(request);
+        if (sender.isPresent()) {
+            checkConnectionLimit(sender.get(), request);
+        }
+        checkNotEncoded(request);
+        return sender;
     }
 
     /** Opens the account of the memory that a post takes, of a sender that {@link #postSender} has found. */

@@ -2,15 +2,13 @@ package dev.rafthttp.internal.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.jetty.LingeringClose;
-import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -18,6 +16,7 @@ import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.relay.PostForwarder;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -30,14 +29,8 @@ import java.util.concurrent.RejectedExecutionException;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 
-/** One message that arrives by {@code POST /raft}: collects it, gives it to Raft, and responds. */
+/** One message that arrives by {@code POST /raft}: collects it, validates it, passes it on, and responds. */
 final class MessagePost implements ContentReader.Sink {
-
-    /**
-     * Enough for a heartbeat or a vote. For a larger body the buffer grows with the bytes that have arrived, whatever
-     * length was announced.
-     */
-    private static final int INITIAL_BYTES = 256;
 
     private final PeerEnvironment environment;
     private final ClusterGuard guard;
@@ -45,9 +38,7 @@ final class MessagePost implements ContentReader.Sink {
     private final AsyncContext exchange;
     private final ConnectionMetaData connection;
     private final MemoryBudget.Charge charge;
-    private final long announcedBytes;
-    private final MinDataRate pace;
-    private ByteString.Output body = ByteString.newOutput(INITIAL_BYTES);
+    private final BodyBuffer body;
 
     /** Takes the rest of the body after the post was refused before its end; null before. */
     private @Nullable LingeringClose rest;
@@ -71,8 +62,7 @@ final class MessagePost implements ContentReader.Sink {
         this.exchange = exchange;
         this.connection = connection;
         this.charge = charge;
-        this.announcedBytes = announcedBytes;
-        this.pace = new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
+        this.body = new BodyBuffer(environment, environment.config().maxPostBytes(), announcedBytes, charge);
     }
 
     @Override
@@ -80,13 +70,8 @@ final class MessagePost implements ContentReader.Sink {
         if (rest != null) {
             return rest.bytes(arrived);
         }
-        pace.arrived(arrived.remaining());
         try {
-            long size = (long) body.size() + arrived.remaining();
-            checkLength(size, environment.config());
-            charge.expect(announcedBytes);
-            charge.cover(size);
-            ByteString.copyFrom(arrived).writeTo(body);
+            body.add(arrived);
         } catch (RefusedException e) {
             refuseEarly(e);
         } catch (MemoryLimitException e) {
@@ -102,7 +87,7 @@ final class MessagePost implements ContentReader.Sink {
     }
 
     private void refuseEarly(RefusedException refused) {
-        body = ByteString.newOutput(0);
+        body.takePieces();
         charge.close();
         CompletableFuture<Void> written = new CompletableFuture<>();
         guard.refuse(exchange, refused, () -> written.complete(null));
@@ -112,20 +97,6 @@ final class MessagePost implements ContentReader.Sink {
 
     private static RefusedException outOfMemory(MemoryLimitException cause) {
         return new RefusedException(Refusal.POST_OUT_OF_MEMORY, cause.getMessage(), cause);
-    }
-
-    /**
-     * Refuses a body above the limit.
-     *
-     * @param bytes announced, or arrived so far
-     */
-    static void checkLength(long bytes, TransportConfig config) throws RefusedException {
-        if (bytes > config.maxPostBytes()) {
-            throw new RefusedException(
-                    Refusal.POST_TOO_LARGE,
-                    "a body of at least " + bytes + " bytes, above the limit of " + config.maxPostBytes(),
-                    "the limit is " + config.maxPostBytes() + " bytes");
-        }
     }
 
     @Override
@@ -148,6 +119,9 @@ final class MessagePost implements ContentReader.Sink {
             taken.whenComplete((done, failure) -> {
                 if (failure == null) {
                     taken();
+                } else if (environment.coupler().forwarder().isPresent()) {
+                    charge.close();
+                    RefusedException.ofForwardedPost(failure).ifPresentOrElse(this::refuse, () -> Exchanges.abort(exchange));
                 } else {
                     refuse(refusal(message, Failures.cause(failure)));
                 }
@@ -171,7 +145,7 @@ final class MessagePost implements ContentReader.Sink {
             rest.failed(cause);
             return;
         }
-        body = ByteString.newOutput(0);
+        body.takePieces();
         charge.close();
         refuse(new RefusedException(Refusal.POST_UNREADABLE, "its body is broken: " + Failures.brief(cause), cause));
     }
@@ -183,7 +157,7 @@ final class MessagePost implements ContentReader.Sink {
 
     private Message parse() throws RefusedException {
         try {
-            ByteString encoded = body.toByteString();
+            ByteString encoded = body.take();
             if (new UploadHeaders(((HttpServletRequest) exchange.getRequest())::getHeader)
                     .isDamaged(encoded.asReadOnlyByteBufferList())) {
                 sender.ifPresent(Peer::damagedPost);
@@ -196,7 +170,6 @@ final class MessagePost implements ContentReader.Sink {
                     encoded.size() + DecodedSize.of(Message.getDescriptor(), encoded, 0, limits.maxDecodedBytes()));
             return Message.parseFrom(encoded);
         } catch (MemoryLimitException e) {
-            body = ByteString.newOutput(0);
             throw outOfMemory(e);
         } catch (FrameTooLargeException e) {
             unusable();
@@ -214,6 +187,16 @@ final class MessagePost implements ContentReader.Sink {
 
     private CompletionStage<Void> deliver(Message message) throws RefusedException {
         Peer peer = guard.checkMessage(message, sender, (HttpServletRequest) exchange.getRequest());
+        Optional<PostForwarder> forwarder = environment.coupler().forwarder();
+        if (forwarder.isPresent()) {
+            peer.acceptSnapshot(message);
+            try {
+                return forwarder.get().forward(new Envelope(peer.id(), Envelope.NO_GROUP, message));
+            } catch (IllegalArgumentException e) {
+                unusable();
+                throw new RefusedException(Refusal.POST_NO_MESSAGE, String.valueOf(e.getMessage()), e);
+            }
+        }
         try {
             return peer.receivedPost(message);
         } catch (InterruptedException e) {

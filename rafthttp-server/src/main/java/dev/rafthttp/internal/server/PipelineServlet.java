@@ -1,11 +1,8 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -30,20 +27,9 @@ final class PipelineServlet extends HttpServlet {
 
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        TransportConfig config = environment.config();
         try {
-            if (!request.getMethod().equals("POST")) {
-                response.setHeader("Allow", "POST");
-                throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "messages are posted");
-            }
-            response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
-            guard.checkCluster(request);
-            Optional<Peer> sender = guard.postSender(request);
-            if (sender.isPresent()) {
-                guard.checkConnectionLimit(sender.get(), request);
-            }
-            ClusterGuard.checkNotEncoded(request);
-            MessagePost.checkLength(request.getContentLengthLong(), config);
+            Optional<Peer> sender = guard.checkPost(request, response);
+            BodyBuffer.checkLength(request.getContentLengthLong(), environment.config().maxPostBytes());
             MessagePost post = new MessagePost(
                     environment,
                     guard,

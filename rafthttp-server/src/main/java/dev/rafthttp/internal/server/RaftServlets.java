@@ -63,23 +63,13 @@ public final class RaftServlets {
      */
     public void addTo(ServletContextHandler context) {
         mount(context, pipeline, Protocol.PIPELINE_PATH);
-        addStreamsTo(context);
+        mount(context, streams, Protocol.STREAM_PATH + "/*");
         mount(context, snapshots, Protocol.SNAPSHOT_PATH);
-        addUploadsTo(context);
+        mount(context, uploads, Protocol.UPLOADS_PATH + "/*");
         mount(context, new GetServlet(guard, responses::probing), Protocol.PROBING_PATH);
         mount(context, new GetServlet(guard, responses::version), Protocol.VERSION_PATH);
         mount(context, new GetServlet(guard, responses::members), Protocol.MEMBERS_PATH);
         mount(context, new GetServlet(guard, responses::downgradeEnabled), Protocol.DOWNGRADE_ENABLED_PATH);
-    }
-
-    /** Mounts only the servlet for streams; otherwise as {@link #addTo}. */
-    public void addStreamsTo(ServletContextHandler context) {
-        mount(context, streams, Protocol.STREAM_PATH + "/*");
-    }
-
-    /** Mounts only the servlet for resumable uploads; otherwise as {@link #addTo}. */
-    public void addUploadsTo(ServletContextHandler context) {
-        mount(context, uploads, Protocol.UPLOADS_PATH + "/*");
     }
 
     private void mount(ServletContextHandler context, HttpServlet servlet, String path) {

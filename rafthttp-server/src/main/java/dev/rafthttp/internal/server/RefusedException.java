@@ -1,13 +1,17 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.spi.relay.RefusalResponse;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletResponse;
+import java.util.Optional;
+import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
 
 /** A request is refused. The message is for this member's log; the sender gets the {@link #body}. */
@@ -52,11 +56,36 @@ final class RefusedException extends Exception {
      * @param refusal what the response means
      * @param reply is passed on
      */
-    RefusedException(Refusal refusal, RefusalResponse reply, RaftTransportException cause) {
+    private RefusedException(Refusal refusal, RefusalResponse reply, RaftTransportException cause) {
         super(LogText.oneLine(cause.getMessage()), cause);
         this.refusal = refusal;
         this.body = LogText.oneLine(reply.body().strip());
         this.passedOn = reply;
+    }
+
+    /** What a relay responds when its next hop has not taken a request: the same as the next hop, if that is safe. */
+    static RefusedException ofNextHop(Refusal.Asked asked, RaftTransportException cause) {
+        Refusal refusal = Refusal.of(asked, cause).orElse(Refusal.PEER_UNREACHABLE);
+        if (!(cause.getCause() instanceof RefusalResponse reply)) {
+            return new RefusedException(refusal, cause.getMessage(), cause);
+        }
+        // WIRE: etcd takes any 403 or 410 for its removal, and any success for its peer's.
+        boolean wouldMislead = HttpStatus.isSuccess(reply.status())
+                || (Refusal.mayMeanRemoval(reply.status()) && !(cause instanceof RemovedMemberException));
+        if (!wouldMislead) {
+            return new RefusedException(refusal, reply, cause);
+        }
+        String text = reply.body().strip();
+        String why = "it answered " + reply.status() + (text.isEmpty() ? "" : " " + LogText.quoted(text));
+        return new RefusedException(Refusal.NOT_A_MEMBER, cause.getMessage(), why, cause);
+    }
+
+    /** The response to a post that a relay has failed to forward; empty if the next hop has not responded. */
+    static Optional<RefusedException> ofForwardedPost(Throwable failure) {
+        return Failures.cause(failure) instanceof RaftTransportException cause
+                        && cause.getCause() instanceof RefusalResponse
+                ? Optional.of(ofNextHop(Refusal.Asked.POST, cause))
+                : Optional.empty();
     }
 
     private static String bodyOf(Refusal refusal, String why) {

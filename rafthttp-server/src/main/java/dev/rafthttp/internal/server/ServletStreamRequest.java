@@ -10,11 +10,9 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.RefusalResponse;
 import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
@@ -23,7 +21,6 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
-import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
@@ -176,22 +173,8 @@ final class ServletStreamRequest implements StreamRequest {
     @Override
     public void refuse(RaftTransportException cause) {
         if (responded.compareAndSet(false, true)) {
-            refuse(refusalFor(cause));
+            refuse(RefusedException.ofNextHop(Asked.STREAM, cause));
         }
-    }
-
-    /** In a relay the cause may be the response of the next hop, which is passed on. */
-    private static RefusedException refusalFor(RaftTransportException cause) {
-        Refusal refusal = Refusal.of(Asked.STREAM, cause).orElse(Refusal.PEER_UNREACHABLE);
-        if (!(cause.getCause() instanceof RefusalResponse reply)) {
-            return new RefusedException(refusal, cause.getMessage(), cause);
-        }
-        // WIRE: etcd takes any 410 for its removal, and any 200 for its stream.
-        boolean wouldMislead = HttpStatus.isSuccess(reply.status())
-                || (refusal != Refusal.REMOVED_MEMBER && Refusal.mayMeanRemoval(reply.status()));
-        return wouldMislead
-                ? new RefusedException(Refusal.NOT_A_MEMBER, cause.getMessage(), "it answered " + reply.status(), cause)
-                : new RefusedException(refusal, reply, cause);
     }
 
     private void refuse(RefusedException refused) {

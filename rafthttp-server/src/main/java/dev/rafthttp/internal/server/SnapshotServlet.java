@@ -5,12 +5,12 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.server.connector.SnapshotSlots;
@@ -21,6 +21,7 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.spi.relay.PostForwarder;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
@@ -55,18 +56,7 @@ final class SnapshotServlet extends HttpServlet {
     @Override
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try {
-            if (!request.getMethod().equals("POST")) {
-                response.setHeader("Allow", "POST");
-                throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "snapshots are posted");
-            }
-            response.setHeader(
-                    Protocol.CLUSTER_ID, environment.config().clusterId().toString());
-            guard.checkCluster(request);
-            Optional<Peer> sender = guard.postSender(request);
-            if (sender.isPresent()) {
-                guard.checkConnectionLimit(sender.get(), request);
-            }
-            ClusterGuard.checkNotEncoded(request);
+            Optional<Peer> sender = guard.checkPost(request, response);
             CompletionStage<Void> taken = receive(request, sender);
             AsyncContext exchange = Exchanges.open(request);
             taken.whenComplete((done, failure) -> respond(exchange, failure));
@@ -82,6 +72,12 @@ final class SnapshotServlet extends HttpServlet {
         if (failure == null) {
             ((HttpServletResponse) exchange.getResponse()).setStatus(HttpServletResponse.SC_NO_CONTENT);
             Exchanges.complete(exchange);
+        } else if (environment.coupler().forwarder().isPresent()) {
+            RefusedException.ofForwardedPost(failure)
+                    .ifPresentOrElse(
+                            refused -> new RefusedBody(environment, guard)
+                                    .refusePost((HttpServletRequest) exchange.getRequest(), refused),
+                            () -> Exchanges.abort(exchange));
         } else {
             guard.refuse(exchange, refusalFor(Failures.cause(failure)));
         }
@@ -121,24 +117,24 @@ final class SnapshotServlet extends HttpServlet {
         if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
             throw notSaved(new IOException("checksums are required, so the snapshot must come as an upload"));
         }
-        Uploads receiving = uploads.orElseThrow(() -> notSaved(new IOException("snapshots are not stored here")));
+        Envelope snapshot = new Envelope(peer.id(), Envelope.NO_GROUP, message);
+        Optional<PostForwarder> forwarder = environment.coupler().forwarder();
+        if (forwarder.isEmpty() && uploads.isEmpty()) {
+            throw notSaved(new IOException("snapshots are not stored here"));
+        }
         SnapshotReceipt receipt = begin(message, peer);
-        StagedSnapshot staged = receiving.stage();
         CompletionStage<Void> taken;
         try {
             receipt.meter().setTotal(request.getContentLengthLong());
             body.reportTo(receipt.meter()::add);
-            write(body, peer, staged);
-            // The sender may have been removed, or have moved, while its data arrived.
-            guard.checkSnapshot(message, sender, request);
-            taken = staged.deliver(new Envelope(peer.id(), Envelope.NO_GROUP, message));
+            taken = forwarder.isPresent()
+                    ? forward(forwarder.get(), snapshot, body, request.getContentLengthLong())
+                    : store(snapshot, body, sender, request);
         } catch (RefusedException | RuntimeException | Error e) {
-            staged.discard();
             receipt.failed(body.bytes());
             throw e;
         }
         return taken.whenComplete((done, failure) -> {
-            staged.discard();
             if (failure == null) {
                 receipt.taken(body.bytes());
             } else {
@@ -146,6 +142,37 @@ final class SnapshotServlet extends HttpServlet {
                 receipt.failed(body.bytes());
             }
         });
+    }
+
+    private CompletionStage<Void> store(
+            Envelope snapshot, SnapshotBody body, Optional<Peer> sender, HttpServletRequest request)
+            throws RefusedException {
+        StagedSnapshot staged = uploads.orElseThrow().stage();
+        try {
+            write(body, snapshot.peer(), staged);
+            // The sender may have been removed, or have moved, while its data arrived.
+            guard.checkSnapshot(snapshot.message(), sender, request);
+            return staged.deliver(snapshot).whenComplete((done, failure) -> staged.discard());
+        } catch (RefusedException | RuntimeException | Error e) {
+            staged.discard();
+            throw e;
+        }
+    }
+
+    /** Returns when the data has passed, or is no longer wanted. */
+    private static CompletionStage<Void> forward(
+            PostForwarder forwarder, Envelope snapshot, SnapshotBody body, long contentLength) throws RefusedException {
+        SnapshotPipe data =
+                new SnapshotPipe(contentLength < 0 ? SnapshotSource.UNKNOWN_SIZE : contentLength - body.bytes());
+        CompletionStage<Void> taken;
+        try {
+            taken = forwarder.forwardSnapshot(snapshot, data).whenComplete((done, failure) -> data.close());
+        } catch (IllegalArgumentException e) {
+            String why = String.valueOf(e.getMessage());
+            throw new RefusedException(Refusal.SNAPSHOT_NO_MESSAGE, why, why, e);
+        }
+        data.fillFrom(body);
+        return taken;
     }
 
     private static SnapshotReceipt begin(Message message, Peer peer) throws RefusedException {
@@ -163,9 +190,9 @@ final class SnapshotServlet extends HttpServlet {
         }
     }
 
-    private static void write(SnapshotBody body, Peer sender, StagedSnapshot staged) throws RefusedException {
+    private static void write(SnapshotBody body, MemberId sender, StagedSnapshot staged) throws RefusedException {
         try {
-            staged.write(sender.id(), body);
+            staged.write(sender, body);
         } catch (IOException e) {
             throw notSaved(e);
         }

@@ -3,7 +3,6 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.ContentReader;
-import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -24,7 +23,6 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -40,9 +38,6 @@ import org.slf4j.LoggerFactory;
 final class UploadServlet extends HttpServlet {
     private static final long serialVersionUID = 1;
     private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);
-
-    /** Below the size at which a small heap gives an array regions of its own. */
-    private static final int PIECE_BYTES = 128 << 10;
 
     /** WIRE: a sender recognizes these only by their exact words. */
     private static final Set<Refusal> WITHOUT_CAUSE = EnumSet.of(
@@ -124,9 +119,7 @@ final class UploadServlet extends HttpServlet {
         } catch (IllegalArgumentException e) {
             throw refusalOf(new Refused(Refusal.INVALID_UPLOAD, String.valueOf(e.getMessage())));
         }
-        if (request.getContentLengthLong() > limit) {
-            throw tooLarge(request.getContentLengthLong(), limit);
-        }
+        BodyBuffer.checkLength(request.getContentLengthLong(), limit);
         // A proxy may pass a body on in chunks, without its length.
         int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
         MemoryBudget.Charge charge = guard.uploadCharge(sender);
@@ -140,17 +133,13 @@ final class UploadServlet extends HttpServlet {
             charge.close();
             respond(exchange, result);
         });
-        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, capacity, charge, whole))
+        BodyBuffer buffer = new BodyBuffer(environment, limit, request.getContentLengthLong(), charge);
+        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, buffer, charge, whole))
                 .start();
     }
 
     private static RefusedException outOfMemory(Throwable cause) {
         return new RefusedException(Refusal.POST_OUT_OF_MEMORY, String.valueOf(cause.getMessage()), cause);
-    }
-
-    private static RefusedException tooLarge(long bytes, int limit) {
-        return refusalOf(new Refused(
-                Refusal.POST_TOO_LARGE, "a body of at least " + bytes + " bytes, above the limit of " + limit));
     }
 
     private static RefusedException refusalOf(Refused refused) {
@@ -159,58 +148,33 @@ final class UploadServlet extends HttpServlet {
                 : new RefusedException(refused.refusal(), refused.why(), refused.why());
     }
 
-    /** Collects the body of a request. A length that is only announced takes no memory from others. */
+    /** Collects the body of a request. */
     private final class Body implements ContentReader.Sink {
         private final AsyncContext exchange;
-        private final int capacity;
-        private final List<ByteBuffer> pieces = new ArrayList<>();
+        private final BodyBuffer buffer;
         private final MemoryBudget.Charge charge;
         private final Consumer<List<ByteBuffer>> whole;
-        private final MinDataRate pace =
-                new MinDataRate(environment.config().access(), environment.scheduler()::nanoTime);
 
-        private ByteBuffer last = ByteBuffer.allocate(0);
-        private int length;
-
-        Body(AsyncContext exchange, int capacity, MemoryBudget.Charge charge, Consumer<List<ByteBuffer>> whole) {
+        Body(AsyncContext exchange, BodyBuffer buffer, MemoryBudget.Charge charge, Consumer<List<ByteBuffer>> whole) {
             this.exchange = exchange;
-            this.capacity = capacity;
+            this.buffer = buffer;
             this.charge = charge;
             this.whole = whole;
         }
 
         @Override
         public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
-            pace.arrived(arrived.remaining());
-            if (arrived.remaining() > capacity - length) {
-                throw tooLarge((long) length + arrived.remaining(), capacity);
-            }
-            while (arrived.hasRemaining()) {
-                if (!last.hasRemaining()) {
-                    grow(Math.min(Math.max(length, arrived.remaining()), Math.min(PIECE_BYTES, capacity - length)));
-                }
-                int count = Math.min(arrived.remaining(), last.remaining());
-                last.put(arrived.slice(arrived.position(), count));
-                arrived.position(arrived.position() + count);
-                length += count;
+            try {
+                buffer.add(arrived);
+            } catch (MemoryLimitException e) {
+                throw outOfMemory(e);
             }
             return true;
         }
 
-        private void grow(int bytes) throws RefusedException {
-            try {
-                charge.cover(length + bytes);
-                last = ByteBuffer.allocate(bytes);
-                pieces.add(last);
-            } catch (MemoryLimitException e) {
-                throw outOfMemory(e);
-            }
-        }
-
         @Override
         public void end() {
-            pieces.forEach(ByteBuffer::flip);
-            whole.accept(pieces);
+            whole.accept(buffer.takePieces());
         }
 
         @Override

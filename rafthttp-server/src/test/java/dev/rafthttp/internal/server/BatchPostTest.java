@@ -103,7 +103,7 @@ class BatchPostTest {
                         "400 invalid batch (the first batch has the offset 1"),
                 arguments(
                         Request.batch(0, Protocol.MAX_BATCH_BYTES + 1),
-                        "413 raft message too large (a batch of at least 524289"),
+                        "413 raft message too large (the limit is 524288 bytes)"),
                 arguments(Request.batch(0, 0).with(Protocol.STREAM_ID, "two"), "409 no such stream"),
                 arguments(Request.batch(1, 0), "409 offset mismatch"),
                 arguments(Request.batch(0, 0).with(Protocol.CLUSTER_ID, "dead"), "412 cluster ID mismatch"),

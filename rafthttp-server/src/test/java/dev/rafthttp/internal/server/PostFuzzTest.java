@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.GoldenStream;
@@ -219,7 +220,7 @@ public class PostFuzzTest {
                         .build(),
                 Stubs.of(RaftCallback.class, (method, given) -> switch (method) {
                     case "process" -> {
-                        PROCESSED.add((Message) given[0]);
+                        PROCESSED.add(((Envelope) given[0]).message());
                         yield RaftCallback.TAKEN;
                     }
                     case "isIdRemoved" -> given[0].equals(REMOVED);

@@ -21,7 +21,7 @@ import java.util.function.Function;
  * The faults in the messages to one member. Posted messages that get a fault go on by the streams, if anything is left of
  * them. Any thread.
  */
-public final class RelayFaults implements PostFaults {
+public final class RelayFaults {
     private final FaultInjector faults;
     private final MemberId receiver;
     private final BiFunction<Message, MemberId, CompletionStage<Void>> onward;
@@ -50,13 +50,13 @@ public final class RelayFaults implements PostFaults {
         return faults.pass(Routed.of(message), new FromSender(sender));
     }
 
-    @Override
+    /** Whether a posted message gets a fault. If so, its sender is told that it has arrived. */
     public boolean takes(Message message, MemberId sender) {
         return faults.fault(Routed.of(message), Lane.PIPELINE, new FromSender(sender))
                 .isPresent();
     }
 
-    @Override
+    /** Whether a snapshot with its data is lost. */
     public boolean loses(Message snapshot, MemberId sender) {
         return faults.loses(snapshot, new FromSender(sender));
     }

@@ -131,7 +131,7 @@ public final class PeerPaths {
         return new Route(
                 Route.Kind.REFUSED,
                 "",
-                Optional.of(new Refused(
+                Optional.of(new Route.Rejection(
                         Refusal.METHOD_NOT_ALLOWED,
                         "the method " + LogText.quoted(method) + " is not " + allowed,
                         Optional.of(allowed))));

@@ -7,14 +7,14 @@ import java.util.Optional;
  * What a request to a frontend is. {@link PeerPaths} decides that once, from the same bytes that are forwarded.
  *
  * @param target the path and query that the next hop gets
- * @param refused present exactly if the kind is {@link Kind#REFUSED}
+ * @param rejection present exactly if the kind is {@link Kind#REFUSED}
  */
-public record Route(Kind kind, String target, Optional<Refused> refused) {
+public record Route(Kind kind, String target, Optional<Rejection> rejection) {
     /** How a request is handled. */
     public enum Kind {
         /** Served by the relay itself. */
         STREAM,
-        /** Forwarded after its message has been checked. */
+        /** A posted message. Served by the relay itself, which posts it again. */
         MESSAGE,
         /** The same, with snapshot data behind the message. */
         SNAPSHOT,
@@ -27,12 +27,15 @@ public record Route(Kind kind, String target, Optional<Refused> refused) {
         REFUSED
     }
 
-    static Route refused(Refusal refusal, String why) {
-        return new Route(Kind.REFUSED, "", Optional.of(new Refused(refusal, why)));
-    }
+    /**
+     * The relay's own response to a request that it does not forward.
+     *
+     * @param why for the log
+     * @param allow the method that the path takes, if the method is what is wrong
+     */
+    public record Rejection(Refusal refusal, String why, Optional<String> allow) {}
 
-    /** Whether the request brings a Raft message. */
-    boolean isPost() {
-        return kind == Kind.MESSAGE || kind == Kind.SNAPSHOT;
+    static Route refused(Refusal refusal, String why) {
+        return new Route(Kind.REFUSED, "", Optional.of(new Rejection(refusal, why, Optional.empty())));
     }
 }

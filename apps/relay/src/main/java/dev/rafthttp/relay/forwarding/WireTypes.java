@@ -1,17 +1,11 @@
 package dev.rafthttp.relay.forwarding;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.WireFormat;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds encodings that etcd reads differently from the relay, such as a term as bytes. Java's protobuf keeps such a field as an
@@ -21,80 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WireTypes {
     private static final int NO_FIELD = 0;
-    private static final int LONGEST_VARINT = 10;
 
     private WireTypes() {}
-
-    /**
-     * Whether the bytes of a message that Java has parsed have a number that Go reads differently, such as a tag
-     * or a length of more than 32 bits, whose higher bits Java discards. It matters where the bytes themselves are passed on.
-     */
-    static boolean areAmbiguous(ByteString message) {
-        try {
-            return areAmbiguous(message.newCodedInput(), Message.getDescriptor());
-        } catch (IOException e) {
-            return true;
-        }
-    }
-
-    /** @param type null within an unknown group */
-    private static boolean areAmbiguous(CodedInputStream in, @Nullable Descriptor type) throws IOException {
-        while (!in.isAtEnd()) {
-            long wide = in.readRawVarint64();
-            if (wide >>> Integer.SIZE != 0) {
-                return true;
-            }
-            int tag = (int) wide;
-            switch (WireFormat.getTagWireType(tag)) {
-                case WireFormat.WIRETYPE_END_GROUP -> {
-                    return false;
-                }
-                case WireFormat.WIRETYPE_START_GROUP -> {
-                    if (areAmbiguous(in, null)) {
-                        return true;
-                    }
-                }
-                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> {
-                    if (isAmbiguousPart(
-                            in, type == null ? null : type.findFieldByNumber(WireFormat.getTagFieldNumber(tag)))) {
-                        return true;
-                    }
-                }
-                case WireFormat.WIRETYPE_VARINT -> {
-                    if (isAmbiguousNumber(in)) {
-                        return true;
-                    }
-                }
-                default -> in.skipField(tag);
-            }
-        }
-        return false;
-    }
-
-    /** protobuf-java 3.25 sets the highest bit of every number of ten bytes, and Go takes it from the tenth. */
-    private static boolean isAmbiguousNumber(CodedInputStream in) throws IOException {
-        for (int i = 1; i < LONGEST_VARINT; i++) {
-            if (in.readRawByte() >= 0) {
-                return false;
-            }
-        }
-        return in.readRawByte() != 1;
-    }
-
-    private static boolean isAmbiguousPart(CodedInputStream in, @Nullable FieldDescriptor field) throws IOException {
-        long length = in.readRawVarint64();
-        if (length != (int) length) {
-            return true;
-        }
-        if (field == null || field.getType() != FieldDescriptor.Type.MESSAGE) {
-            in.skipRawBytes((int) length);
-            return false;
-        }
-        int outer = in.pushLimit((int) length);
-        boolean isAmbiguous = areAmbiguous(in, field.getMessageType());
-        in.popLimit(outer);
-        return isAmbiguous;
-    }
 
     /** Whether a message, or any of its parts, has a field of the wrong wire type. Allocates nothing without unknown fields. */
     public static boolean areWrong(Message message) {

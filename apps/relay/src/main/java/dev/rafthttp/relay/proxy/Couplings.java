@@ -8,6 +8,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.PostForwarder;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
@@ -56,8 +57,8 @@ final class Couplings {
     }
 
     /** The coupler for the proxy of a member. */
-    StreamCoupler of(MemberId proxied) {
-        return new ProxyCoupler(proxied);
+    StreamCoupler of(MemberId proxied, PostForwarder forwarder) {
+        return new ProxyCoupler(proxied, forwarder);
     }
 
     /** A member's proxy begins to talk to another member. Call once, until one of them is forgotten. */
@@ -144,9 +145,16 @@ final class Couplings {
 
     private final class ProxyCoupler implements StreamCoupler {
         private final MemberId proxied;
+        private final PostForwarder forwarder;
 
-        ProxyCoupler(MemberId proxied) {
+        ProxyCoupler(MemberId proxied, PostForwarder forwarder) {
             this.proxied = proxied;
+            this.forwarder = forwarder;
+        }
+
+        @Override
+        public Optional<PostForwarder> forwarder() {
+            return Optional.of(forwarder);
         }
 
         private Link source(MemberId peer, StreamType type) {

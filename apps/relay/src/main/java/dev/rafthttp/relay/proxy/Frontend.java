@@ -76,6 +76,8 @@ final class Frontend implements AutoCloseable {
         HttpConfiguration http = new HttpConfiguration();
         // PeerPaths refuses more than Jetty would, and in the words of etcd.
         http.setUriCompliance(UriCompliance.UNSAFE);
+        // Forwarded responses have the next hop's.
+        http.setSendDateHeader(false);
         // While there is a request. Jetty then puts the connector's own timeout back.
         http.setIdleTimeout(Forwarder.IDLE_TIMEOUT.toMillis());
         return http;

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * and would circle without end. The options are checked for that, but an address translation, or a name that
  * changes, shows only here.
  *
- * <p>Every request that is passed on names the relay in {@code Via}, as RFC 9110 asks of a proxy. A snapshot that a
- * transport sends has the ID of that transport instead. Streams
+ * <p>Every request that is passed on names the relay in {@code Via}, as RFC 9110 asks of a proxy. A post or
+ * snapshot that a transport sends has the ID of that transport instead. Streams
  * need no mark: a stream that comes back, directly or through another relay, asks for a link that is attached
  * or waits already, and ends.
  */
@@ -45,10 +45,10 @@ final class LoopGuard extends Handler.Wrapper {
         this.proxied = proxied;
     }
 
-    private boolean isOwnSnapshot(Request request) {
+    private boolean isOwnPost(Request request) {
         String instance = request.getHeaders().get(Protocol.INSTANCE);
         return instance != null
-                && String.valueOf(request.getHttpURI().getPath()).startsWith(Protocol.SNAPSHOT_PATH)
+                && !String.valueOf(request.getHttpURI().getPath()).startsWith(Protocol.STREAM_PATH)
                 && isOwnInstance.test(instance);
     }
 
@@ -56,7 +56,7 @@ final class LoopGuard extends Handler.Wrapper {
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         boolean isOurs =
                 request.getHeaders().getValuesList(HttpHeader.VIA).stream().anyMatch(via -> via.contains(relay));
-        if (!isOurs && !isOwnSnapshot(request)) {
+        if (!isOurs && !isOwnPost(request)) {
             return super.handle(request, response, callback);
         }
         long suppressed = refusals.acquire();

@@ -1,42 +1,21 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.Checksums;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
-import dev.rafthttp.internal.snapshot.SnapshotSender;
-import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.relay.faults.PostFaults;
-import dev.rafthttp.relay.faults.RelayFaults;
-import dev.rafthttp.relay.forwarding.Uplink;
-import dev.rafthttp.relay.forwarding.WireTypes;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.transport.ReceiveBudget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,15 +25,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -171,21 +147,14 @@ public final class MemberProxies implements AutoCloseable {
 
     private MemberProxy create(RelayMember member) {
         traffic.know(member.id());
-        Crossing crossing = new Crossing(member.id());
+        Crossing crossing = new Crossing(member.id(), proxies::get, removed::containsKey, traffic, events, faults);
         MemberProxy proxy = new MemberProxy(
                 member,
                 topology,
                 traffic,
                 crossing,
-                crossing.postFaults,
-                new MemberProxy.Snapshots(
-                        topology.local()
-                                .filter(local -> !local.equals(member.id()))
-                                .map(LocalUplink::new),
-                        uploads.filter(store -> topology.isLocal(member.id()))
-                                .map(store -> new UploadReceiver(store, crossing)),
-                        instance ->
-                                all().stream().anyMatch(each -> each.instance().equals(instance))),
+                uploads.filter(store -> topology.isLocal(member.id())).map(crossing::uploadsTo),
+                instance -> all().stream().anyMatch(each -> each.instance().equals(instance)),
                 couplings,
                 events,
                 threads,
@@ -305,172 +274,5 @@ public final class MemberProxies implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         proxies.clear();
-    }
-
-    private CompletionStage<Void> sendSnapshot(Message message, MemberId sender, SnapshotSource data) {
-        MemberProxy proxy = proxies.get(sender);
-        if (proxy != null) {
-            return proxy.transport().sendSnapshot(Envelope.of(message), data);
-        }
-        traffic.of(sender, new MemberId(message.getTo())).dropped(message.getType(), "no_proxy");
-        return SnapshotSender.unsent(
-                data, new PeerUnreachableException("there is no proxy for member " + sender + " now"));
-    }
-
-    private final class LocalUplink implements Uplink {
-        private final MemberId local;
-
-        LocalUplink(MemberId local) {
-            this.local = local;
-        }
-
-        @Override
-        public MemberId sender() {
-            return local;
-        }
-
-        @Override
-        public boolean hasChecksums() {
-            return settings.encoding().checksums() != Checksums.OFF;
-        }
-
-        @Override
-        public CompletionStage<Void> send(Message message, SnapshotSource data) {
-            return sendSnapshot(message, local, data);
-        }
-    }
-
-    /** Takes the uploads of other relays, in the directory and within the quota of a store. */
-    private record UploadReceiver(FileSnapshotStore store, Crossing crossing) implements SnapshotReceiver {
-        @Override
-        public Path directory() {
-            return store.directory();
-        }
-
-        @Override
-        public long freeBytes() throws IOException {
-            return store.freeBytes();
-        }
-
-        @Override
-        public CompletionStage<Void> receive(
-                Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
-            return crossing.forward(snapshot.message(), snapshot.peer(), data);
-        }
-    }
-
-    /** Passes what the streams and uploads of one member proxy bring to the transport of another. */
-    private final class Crossing implements RaftCallback {
-        private final MemberId proxied;
-        private final LogLimiter malformed = new LogLimiter(System::nanoTime);
-        private final LogLimiter snapshots = new LogLimiter(System::nanoTime);
-
-        /** The way from a sender's stream to its proxy. */
-        private final BiFunction<Message, MemberId, CompletionStage<Void>> way;
-
-        private final PostFaults postFaults;
-
-        Crossing(MemberId proxied) {
-            this.proxied = proxied;
-            if (faults.isPresent()) {
-                RelayFaults made =
-                        new RelayFaults(faults.get(), proxied, this::send, MemberProxies.this::streams, traffic);
-                way = made::pass;
-                postFaults = made;
-            } else {
-                way = this::send;
-                postFaults = PostFaults.NONE;
-            }
-        }
-
-        /** The sender decides, not the message's {@code from}, because members pass on proposals of others. */
-        @Override
-        public CompletionStage<Void> process(Envelope envelope) {
-            Message message = envelope.message();
-            MemberId sender = envelope.peer();
-            if (WireTypes.areWrong(message)) {
-                dropMalformed(message.getType(), sender);
-                return TAKEN;
-            }
-            traffic.tap().saw(message);
-            return way.apply(message, sender);
-        }
-
-        /**
-         * Posts a verified upload to the local member. WIRE: etcd ends a body that pauses for 5 s, so nothing is posted while the
-         * uplink still has to bring a part of it.
-         */
-        CompletionStage<Void> forward(Message snapshot, MemberId sender, Path data) throws IOException {
-            if (WireTypes.areWrong(snapshot)) {
-                dropMalformed(snapshot.getType(), sender);
-                throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, "a field has the wrong wire type");
-            }
-            traffic.tap().saw(snapshot);
-            if (postFaults.loses(snapshot, sender)) {
-                throw new IOException("lost on purpose, by " + FaultsApi.PATH);
-            }
-            return sendSnapshot(snapshot, sender, SnapshotSource.of(data));
-        }
-
-        private void dropMalformed(MessageType type, MemberId sender) {
-            traffic.of(sender, proxied).dropped(type, "malformed");
-            long suppressed = malformed.acquire();
-            if (suppressed >= 0) {
-                LOG.warn(
-                        "dropped {} from member {} to member {}, because a field has the wrong wire type; {} more since the last such line",
-                        type,
-                        sender,
-                        proxied,
-                        suppressed);
-            }
-        }
-
-        private CompletionStage<Void> send(Message message, MemberId sender) {
-            MemberProxy proxy = proxies.get(sender);
-            if (proxy != null) {
-                traffic.raft().saw(0, sender.value(), proxied.value(), message);
-                return proxy.send(message);
-            }
-            traffic.of(sender, proxied).dropped(message.getType(), "no_proxy");
-            return TAKEN;
-        }
-
-        @Override
-        public boolean isIdRemoved(MemberId id) {
-            return removed.containsKey(id);
-        }
-
-        @Override
-        public void reportUnreachable(MemberId id) {
-            LOG.debug("member {} is out of reach of member {}'s proxy", id, proxied);
-        }
-
-        @Override
-        public void reportSlow(MemberId id, LinkStatus link) {
-            events.slow(proxied, id, link);
-            if (link.slow()) {
-                traffic.raft().slow(proxied, id);
-            }
-        }
-
-        @Override
-        public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-            MemberId id = snapshot.peer();
-            traffic.of(proxied, id).snapshotEnded();
-            long suppressed = snapshots.acquire();
-            if (suppressed >= 0) {
-                LOG.info(
-                        "sending a snapshot from member {} to member {} ended: {}; {} more since the last such line",
-                        proxied,
-                        id,
-                        status,
-                        suppressed);
-            }
-        }
-
-        @Override
-        public void reportRemoved(RemovedMemberException cause) {
-            // The couplings pass on each such response, and this is called only for the first.
-        }
     }
 }

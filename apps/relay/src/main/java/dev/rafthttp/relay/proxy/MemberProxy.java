@@ -1,37 +1,30 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.TransportInternals;
-import dev.rafthttp.internal.server.connector.CertifiedPosts;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.relay.faults.PostFaults;
 import dev.rafthttp.relay.forwarding.Forwarder;
 import dev.rafthttp.relay.forwarding.PeerPaths;
-import dev.rafthttp.relay.forwarding.PostInspector;
-import dev.rafthttp.relay.forwarding.Uplink;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.transport.ReceiveBudget;
 import java.net.URI;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
@@ -41,7 +34,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Acts as one member towards the others: a transport for streams and uploads and a forwarder for all other requests, behind one
+ * Acts as one member towards the others: a transport for all Raft traffic and a forwarder for all other requests, behind one
  * frontend. Changed by {@link MemberProxies} only, under its lock; messages are sent from any thread.
  */
 public final class MemberProxy implements AutoCloseable {
@@ -52,25 +45,17 @@ public final class MemberProxy implements AutoCloseable {
     private final TransportInternals internals;
     private final Frontend frontend;
 
-    /** The next hops of the members to which it talks. Read by any thread. */
-    private final Map<MemberId, URI> met = new ConcurrentHashMap<>();
+    /** The members to which it talks. */
+    private final Set<MemberId> met = new HashSet<>();
 
     private boolean started;
     private volatile RelayMember member;
 
     /**
-     * How snapshots cross uplinks.
-     *
-     * @param uplink takes the local member's snapshots; empty unless the member is behind an uplink
-     * @param receiver takes the uploads of other relays; empty unless the member is the local one
-     * @param isOwnInstance whether an ID is that of one of this relay's transports
-     */
-    record Snapshots(Optional<Uplink> uplink, Optional<SnapshotReceiver> receiver, Predicate<String> isOwnInstance) {}
-
-    /**
      * @param member the member that it proxies
-     * @param callback takes the messages that its streams bring
-     * @param faults made in what is posted to it
+     * @param crossing takes the messages and snapshots that arrive
+     * @param uploads takes the uploads of other relays; empty unless the member is the local one
+     * @param isOwnInstance whether an ID is that of one of this relay's transports
      * @param couplings decide when its streams open and close
      * @param events are told what its frontend refuses, and of its snapshots
      * @param threads shared by all member proxies
@@ -81,9 +66,9 @@ public final class MemberProxy implements AutoCloseable {
             RelayMember member,
             Topology topology,
             Traffic traffic,
-            RaftCallback callback,
-            PostFaults faults,
-            Snapshots snapshots,
+            Crossing crossing,
+            Optional<SnapshotReceiver> uploads,
+            Predicate<String> isOwnInstance,
             Couplings couplings,
             RelayEvents events,
             RelayThreads threads,
@@ -94,41 +79,33 @@ public final class MemberProxy implements AutoCloseable {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
-        this.paths = snapshots.receiver().isPresent() ? topology.paths().withUploads() : topology.paths();
+        this.paths = uploads.isPresent() ? topology.paths().withUploads() : topology.paths();
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer())
-                .coupler(couplings.of(member.id()))
+                .coupler(couplings.of(member.id(), crossing))
                 .receiveBudget(received);
-        snapshots.receiver().ifPresent(builder::snapshots);
+        uploads.ifPresent(builder::snapshots);
         traffic.streamsOf(member.id()).forEach(builder::listener);
-        this.transport = builder.listener(events.snapshotsOf(member.id())).build(callback);
+        this.transport = builder.listener(events.snapshotsOf(member.id())).build(crossing);
         this.internals = TransportInternals.of(transport);
         ServletContextHandler servlets = new ServletContextHandler("/");
-        internals.servlets().addStreamsTo(servlets);
-        internals.servlets().addUploadsTo(servlets);
+        internals.servlets().addTo(servlets);
 
         Handler forwarder = new Forwarder(
                 member.id(),
                 () -> this.member.nextHop(),
+                !topology.isDirect(member.id()),
                 paths,
-                () -> new ClusterCheck(
-                        topology.cluster(),
-                        ServerVersion.MIN_CLUSTER,
-                        version().orElse(ServerVersion.DEFAULT)),
                 settings.access().unauthenticated(),
                 threads,
                 relay,
-                new PostInspector(
-                        topology.cluster(), member.id(), callback::isIdRemoved, traffic, settings, internals.runtime().environment().received(), faults),
-                internals.registry(),
-                snapshots.uplink(),
                 internals.runtime().tls(),
                 topology.forwardProxyTo(member.id()));
-        Handler routed = new Router(paths, servlets, certified(forwarder));
-        Handler guarded = new LoopGuard(relay, snapshots.isOwnInstance(), member.id(), routed);
+        Handler routed = new Router(paths, servlets, forwarder);
+        Handler guarded = new LoopGuard(relay, isOwnInstance, member.id(), routed);
         Handler watched = new RefusalWatch(
-                member.id(), paths, traffic::isKnown, events, sender -> heard(sender, traffic), guarded);
+                member.id(), paths, traffic, events, sender -> heard(sender, traffic), guarded);
         this.frontend = new Frontend(
                 threads,
                 this::mayBeMember,
@@ -154,7 +131,7 @@ public final class MemberProxy implements AutoCloseable {
         };
     }
 
-    /** Gives streams and uploads to the transport, and all other requests to the forwarder. */
+    /** Gives Raft traffic to the transport, and all other requests to the forwarder. */
     private static final class Router extends Handler.Sequence {
         private final PeerPaths paths;
         private final Handler transport;
@@ -170,8 +147,8 @@ public final class MemberProxy implements AutoCloseable {
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
             Request.Handler handler = switch (paths.routeOf(request).kind()) {
-                case STREAM, UPLOAD -> transport;
-                case MESSAGE, SNAPSHOT, PEER_API, EXTRA, REFUSED -> others;
+                case STREAM, MESSAGE, SNAPSHOT, UPLOAD -> transport;
+                case PEER_API, EXTRA, REFUSED -> others;
             };
             return handler.handle(request, response, callback);
         }
@@ -184,33 +161,13 @@ public final class MemberProxy implements AutoCloseable {
                 .unknownTypes(true)
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {
-            // The options are for uplinks. This transport posts finished uploads to the local member, whose sync may
-            // take long.
+            // The options are for uplinks. This transport posts snapshots to a member directly, whose sync may take
+            // long.
             config.snapshotRate(0).snapshotTimeout(Forwarder.IDLE_TIMEOUT);
         }
         topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
         topology.forwardProxyFrom(member.id()).ifPresent(config::forwardProxy);
         return config;
-    }
-
-    /** Puts a check of the senders' certificates before posts, if senders must have one. */
-    private Handler certified(Handler posts) {
-        return topology.tls()
-                .filter(PeerTls::clientCertAuth)
-                .map(PeerTls::binding)
-                .filter(binding -> !binding.templates().isEmpty())
-                .<Handler>map(binding ->
-                        new CertifiedPosts(topology.cluster(), binding, this::urlsOf, this::impersonated, posts))
-                .orElse(posts);
-    }
-
-    private List<URI> urlsOf(MemberId other) {
-        URI nextHop = met.get(other);
-        return nextHop == null ? List.of() : List.of(nextHop);
-    }
-
-    private void impersonated(MemberId other) {
-        internals.registry().find(other).ifPresent(Peer::impersonated);
     }
 
     public RelayMember member() {
@@ -226,7 +183,7 @@ public final class MemberProxy implements AutoCloseable {
         transport.start();
         frontend.start();
         started = true;
-        met.keySet().forEach(other -> couplings.met(member.id(), other));
+        met.forEach(other -> couplings.met(member.id(), other));
     }
 
     /**
@@ -243,7 +200,7 @@ public final class MemberProxy implements AutoCloseable {
     void meet(RelayMember other) {
         if (topology.arePeers(member.id(), other.id())) {
             List<URI> urls = List.of(other.nextHop());
-            if (met.put(other.id(), other.nextHop()) == null) {
+            if (met.add(other.id())) {
                 transport.addPeer(other.id(), urls, topology.dialect(other.id()));
                 // A dial before the transport has started would fail.
                 if (started) {

@@ -2,15 +2,17 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.relay.forwarding.PeerPaths;
 import dev.rafthttp.relay.forwarding.Route;
+import dev.rafthttp.relay.traffic.Traffic;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -19,31 +21,33 @@ import org.eclipse.jetty.util.Callback;
 
 /**
  * Reports as events which streams, posts and snapshots a frontend refuses, with the text of the response. Either the relay
- * has refused them, or the member behind it. Any thread.
+ * has refused them, or the member behind it. Counts those that could not be decoded. Any thread.
  */
 final class RefusalWatch extends Handler.Wrapper {
+    private static final Set<Refusal> UNDECODABLE =
+            Set.of(Refusal.POST_NO_MESSAGE, Refusal.SNAPSHOT_NO_MESSAGE, Refusal.BODY_ENCODED);
+
     private final MemberId frontend;
     private final PeerPaths paths;
-    private final Predicate<MemberId> isKnown;
+    private final Traffic traffic;
     private final RelayEvents events;
     private final Consumer<MemberId> unserved;
 
     /**
      * @param frontend the member at whose frontend this is
-     * @param isKnown which senders events may name, so that requests cannot make up any number of them
      * @param unserved is told of a member that was refused because this frontend's member is unavailable
      */
     RefusalWatch(
             MemberId frontend,
             PeerPaths paths,
-            Predicate<MemberId> isKnown,
+            Traffic traffic,
             RelayEvents events,
             Consumer<MemberId> unserved,
             Handler next) {
         super(next);
         this.frontend = frontend;
         this.paths = paths;
-        this.isKnown = isKnown;
+        this.traffic = traffic;
         this.events = events;
         this.unserved = unserved;
     }
@@ -64,10 +68,11 @@ final class RefusalWatch extends Handler.Wrapper {
         };
     }
 
+    /** Only a known member, so that requests cannot make up any number of senders. */
     private Optional<MemberId> sender(Request request) {
         String hex = request.getHeaders().get(Protocol.SERVER_FROM);
         try {
-            return Optional.ofNullable(hex).map(MemberId::parse).filter(isKnown);
+            return Optional.ofNullable(hex).map(MemberId::parse).filter(traffic::isKnown);
         } catch (IllegalArgumentException notAnId) {
             return Optional.empty();
         }
@@ -90,9 +95,15 @@ final class RefusalWatch extends Handler.Wrapper {
         public void write(boolean last, ByteBuffer content, Callback callback) {
             if (HttpStatus.isClientError(getStatus()) || HttpStatus.isServerError(getStatus())) {
                 keep(content);
-                if (last) {
+                // The servlet container ends a response once more.
+                if (last && !hasLastWrite()) {
                     Optional<MemberId> sender = sender(getRequest());
                     events.requestRefused(frontend, sender, kind, getStatus(), text());
+                    if (Refusal.statedBy(getStatus(), text()).filter(UNDECODABLE::contains).isPresent()) {
+                        sender.map(id -> traffic.of(id, frontend))
+                                .orElseGet(traffic::others)
+                                .undecodable();
+                    }
                     if (HttpStatus.isServerError(getStatus())) {
                         sender.ifPresent(unserved);
                     }

@@ -64,7 +64,7 @@ public class PeerPathsFuzzTest {
     }
 
     private static void check(String method, Route route) {
-        assertThat(route.refused().isPresent()).isEqualTo(route.kind() == Route.Kind.REFUSED);
+        assertThat(route.rejection().isPresent()).isEqualTo(route.kind() == Route.Kind.REFUSED);
         if (route.kind() == Route.Kind.REFUSED) {
             return;
         }

@@ -2,7 +2,6 @@ package dev.rafthttp.relay.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -35,31 +34,5 @@ class WireTypesTest {
         assertThat(WireTypes.areWrong(Message.parseFrom(HexFormat.of().parseHex(hex))))
                 .as(what)
                 .isEqualTo(wrong);
-    }
-
-    @ParameterizedTest(name = "{2}")
-    @CsvSource({
-        "180c98808080100b, true, from is b to Java and c to Go",
-        "3a0690808080100b, true, a wide tag in an entry",
-        "3a82808080101001, true, a wide length of an entry",
-        "628180808010ff, true, a wide length of bytes",
-        "7b98808080100b7c, true, a wide tag in an unknown group",
-        "98808080000b, false, a tag with padding",
-        "620698808080100b, false, bytes that look like a wide tag",
-        "7b180b7c3a021001, false, an unknown group and an entry",
-    })
-    void shouldFindATagOrLengthWhenItHasMoreThan32Bits(String hex, boolean ambiguous, String what) throws IOException {
-        ByteString bytes = ByteString.fromHex(hex);
-
-        assertThat(WireTypes.areWrong(Message.parseFrom(bytes)))
-                .as("Java finds nothing wrong")
-                .isFalse();
-        assertThat(WireTypes.areAmbiguous(bytes)).as(what).isEqualTo(ambiguous);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"188b808080808080808000, true", "188b808080808080808001, false", "180b, false"})
-    void shouldFindANumberWhoseTenthByteIsReadDifferently(String hex, boolean isAmbiguous) {
-        assertThat(WireTypes.areAmbiguous(ByteString.fromHex(hex))).isEqualTo(isAmbiguous);
     }
 }

@@ -7,11 +7,13 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.PostForwarder;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
@@ -28,6 +30,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Which couplings there are, beside member a: the relay dials the uplink to b, and waits for b's. */
 class CouplingsTest {
+    private static final PostForwarder NO_POSTS = new PostForwarder() {
+        @Override
+        public CompletionStage<Void> forward(Envelope message) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data) {
+            throw new UnsupportedOperationException();
+        }
+    };
+
     private static final Topology BESIDE_A = new Topology(
             Relays.CLUSTER, Optional.of(Relays.A), Optional.of(URI.create("http://10.0.0.1:2480")), Optional.empty());
     private static final PeerUnreachableException REMOVED = new PeerUnreachableException("peer b has been removed");
@@ -44,7 +58,7 @@ class CouplingsTest {
             id -> Optional.of(new Streams(id)),
             (pause, task) -> timers.add(task),
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}));
-    private final StreamCoupler ofA = couplings.of(Relays.A);
+    private final StreamCoupler ofA = couplings.of(Relays.A, NO_POSTS);
 
     /** The streams of a member proxy that has no peer any more. */
     private final class Streams implements StreamControl {
@@ -65,9 +79,14 @@ class CouplingsTest {
         }
 
         @Override
+        public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
         public void dial(MemberId peer, StreamType lane) {
             dials.add(proxied + " to " + peer + " " + lane);
-            couplings.of(proxied).forPeer(peer).dialFailed(lane, REMOVED);
+            couplings.of(proxied, NO_POSTS).forPeer(peer).dialFailed(lane, REMOVED);
         }
 
         @Override
@@ -135,7 +154,7 @@ class CouplingsTest {
 
     @Test
     void shouldNotLetAnUplinkBeReadBeforeTheLocalMembersStreamIsAttached() {
-        StreamCoupler ofB = couplings.of(Relays.B);
+        StreamCoupler ofB = couplings.of(Relays.B, NO_POSTS);
         StreamCoupler.StreamRequest request = new StreamCoupler.StreamRequest() {
             @Override
             public void accept() {}
@@ -171,20 +190,20 @@ class CouplingsTest {
         couplings.met(Relays.A, Relays.B);
         assertThat(ofA.announcedVersion()).contains(ServerVersion.DEFAULT);
 
-        couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(OLD);
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).versionAnnounced(OLD);
         assertThat(ofA.announcedVersion()).contains(OLD);
         closed.clear();
-        couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(OLD);
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).versionAnnounced(OLD);
         assertThat(closed).isEmpty();
 
-        couplings.of(Relays.B).forPeer(Relays.A).versionAnnounced(NEW);
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).versionAnnounced(NEW);
         assertThat(ofA.announcedVersion()).contains(NEW);
         assertThat(closed).containsExactlyInAnyOrder("a to b MSGAPP", "a to b MESSAGE");
     }
 
     @Test
     void shouldRespondToARequestThatComesBeforeTheMeeting() {
-        couplings.of(Relays.B).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, new StreamRequest() {
+        couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, new StreamRequest() {
             @Override
             public void accept() {
                 throw new AssertionError("nothing offers the messages");

@@ -128,6 +128,11 @@ public final class NodeFaults {
         }
 
         @Override
+        public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
+            return streams.post(envelope, writing);
+        }
+
+        @Override
         public void dial(MemberId peer, StreamType type) {
             streams.dial(peer, type);
         }

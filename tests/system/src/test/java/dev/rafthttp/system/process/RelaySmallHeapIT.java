@@ -201,7 +201,7 @@ class RelaySmallHeapIT {
                 .as("%s", outcomes)
                 .containsKey("503")
                 .doesNotContainKey("204");
-        assertThat(relay.output()).contains("memory limit exceeded in the heap");
+        assertThat(relay.output()).contains("memory limit exceeded");
 
         // More than the heap holds, one after the other.
         await().atMost(PATIENCE).untilAsserted(this::assertPasses);

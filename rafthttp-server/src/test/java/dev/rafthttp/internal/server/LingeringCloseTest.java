@@ -1,8 +1,9 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.rafthttp.internal.jetty.ContentReader;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,66 +11,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.content.AsyncContent;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
-import org.eclipse.jetty.util.thread.Scheduler;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LingeringCloseTest {
-    private final Scheduler scheduler = new ScheduledExecutorScheduler("test", true);
     private final Callback.Completable exchange = new Callback.Completable();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final Closeable connection = () -> closed.set(true);
 
-    @BeforeEach
-    void start() throws Exception {
-        scheduler.start();
-    }
-
-    @AfterEach
-    void stop() throws Exception {
-        scheduler.stop();
-    }
-
-    private Callback lingering(HttpFields request, HttpFields.Mutable response, AsyncContent body) {
-        return LingeringClose.lingering(request, response, body, connection, Runnable::run, scheduler, exchange);
-    }
-
-    @Test
-    void shouldEndTheExchangeAtTheEndOfTheBodyWhenTheResponseIsWritten() throws Exception {
-        HttpFields.Mutable response = HttpFields.build();
-        try (AsyncContent body = new AsyncContent()) {
-            HttpFields request = HttpFields.build().put(HttpHeader.CONTENT_LENGTH, 8);
-
-            lingering(request, response, body).succeeded();
-            body.write(false, ByteBuffer.allocate(4), Callback.NOOP);
-            assertThat(exchange.isDone()).isFalse();
-            body.write(true, ByteBuffer.allocate(4), Callback.NOOP);
-
-            exchange.get(20, TimeUnit.SECONDS);
-            assertThat(response.get(HttpHeader.CONNECTION)).isEqualTo("close");
-        }
-    }
-
-    @Test
-    void shouldKeepTheConnectionWhenThereIsNoBody() {
-        HttpFields.Mutable response = HttpFields.build();
-        try (AsyncContent body = new AsyncContent()) {
-            assertThat(lingering(HttpFields.EMPTY, response, body)).isSameAs(exchange);
-            assertThat(response.getFieldNamesCollection()).isEmpty();
-        }
-    }
-
     @Test
     void shouldCloseTheConnectionAndLeaveTheEndToTheReaderWhenItGivesUp() {
-        LingeringClose rest = LingeringClose.limited(connection, scheduler, exchange);
+        LingeringClose rest = new LingeringClose(connection, exchange);
 
         rest.giveUp();
 
@@ -86,7 +41,7 @@ class LingeringCloseTest {
 
     @Test
     void shouldEndTheExchangeOnceWhenTheBodyBreaksAfterItsEnd() throws Exception {
-        LingeringClose rest = LingeringClose.limited(connection, scheduler, exchange);
+        LingeringClose rest = new LingeringClose(connection, exchange);
 
         rest.end();
         rest.failed(new IOException("reset"));

@@ -1,5 +1,6 @@
-package dev.rafthttp.internal.jetty;
+package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.jetty.ContentReader;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -7,12 +8,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ObjLongConsumer;
-import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.IO;
-import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
  * The rest of a body whose request got a response before its end. It is read and discarded until the sender has sent it
@@ -21,12 +19,9 @@ import org.eclipse.jetty.util.thread.Scheduler;
  *
  * <p>Holds no thread while nothing arrives. Ends the exchange once, and only on the thread that reads. Jetty
  * itself reads when an exchange ends. If another thread read at that moment, a buffer would return to the pool twice, and
- * two connections would share it; docs/adr/0034.
+ * two connections would share it.
  */
-public final class LingeringClose implements ContentReader.Sink {
-    /** nginx continues to read for the same time, its {@code lingering_time}. */
-    private static final long LINGER_MILLIS = 30_000;
-
+final class LingeringClose implements ContentReader.Sink {
     /** With the pause, about what a link of 1 Gbit/s brings. */
     static final int PORTION_BYTES = 1 << 20;
 
@@ -34,7 +29,6 @@ public final class LingeringClose implements ContentReader.Sink {
 
     private final Closeable connection;
     private final Callback exchange;
-    private volatile Scheduler.Task timer = () -> false;
     private final AtomicBoolean isOver = new AtomicBoolean();
 
     /**
@@ -43,51 +37,9 @@ public final class LingeringClose implements ContentReader.Sink {
      * @param connection closed when the time is over, so that the reader fails
      * @param exchange ended when nothing more is read
      */
-    public LingeringClose(Closeable connection, Callback exchange) {
+    LingeringClose(Closeable connection, Callback exchange) {
         this.connection = connection;
         this.exchange = exchange;
-    }
-
-    /**
-     * Prepares a response that comes before the end of the body, if there is a body: the connection is closed after the
-     * response.
-     *
-     * @param request the headers of the request
-     * @param response the headers of the response, which has not been written
-     * @param body must have no other reader once the response has been written
-     * @param connection closed when the time is over
-     * @param executor takes over from the selector's thread if a body never pauses
-     * @param scheduler measures the 30 seconds
-     * @return to be called when the response has been written: reads the rest of the body, and then ends the exchange
-     */
-    public static Callback lingering(
-            HttpFields request,
-            HttpFields.Mutable response,
-            Content.Source body,
-            Closeable connection,
-            Executor executor,
-            Scheduler scheduler,
-            Callback exchange) {
-        if (!isAnnounced(request)) {
-            return exchange;
-        }
-        response.put(HttpHeader.CONNECTION, "close");
-        return Callback.from(() -> discard(body, connection, executor, scheduler, exchange), exchange::failed);
-    }
-
-    /** Whether the headers of a request announce a body of any length. */
-    public static boolean isAnnounced(HttpFields request) {
-        return request.contains(HttpHeader.TRANSFER_ENCODING) || request.getLongField(HttpHeader.CONTENT_LENGTH) > 0;
-    }
-
-    /**
-     * Reads a body {@linkplain #readSlowly slowly}, for at most 30 seconds, and then ends the exchange. Call after the response was
-     * written.
-     */
-    public static void discard(
-            Content.Source body, Closeable connection, Executor executor, Scheduler scheduler, Callback exchange) {
-        limited(connection, scheduler, exchange)
-                .readSlowly(body, executor, (task, nanos) -> scheduler.schedule(task, nanos, TimeUnit.NANOSECONDS));
     }
 
     /**
@@ -95,7 +47,7 @@ public final class LingeringClose implements ContentReader.Sink {
      *
      * @param timer runs a task after so many nanoseconds
      */
-    public void readSlowly(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
+    void readSlowly(Content.Source body, Executor executor, ObjLongConsumer<Runnable> timer) {
         new Portions(body, executor, timer).reader.start();
     }
 
@@ -131,15 +83,8 @@ public final class LingeringClose implements ContentReader.Sink {
         }
     }
 
-    /** Does what the constructor does, and gives up after 30 seconds. */
-    public static LingeringClose limited(Closeable connection, Scheduler scheduler, Callback exchange) {
-        LingeringClose rest = new LingeringClose(connection, exchange);
-        rest.timer = scheduler.schedule(rest::giveUp, LINGER_MILLIS, TimeUnit.MILLISECONDS);
-        return rest;
-    }
-
     /** Closes the connection, unless the exchange has ended. The reader then fails, and ends it. Any thread. */
-    public void giveUp() {
+    void giveUp() {
         if (!isOver.get()) {
             IO.close(connection);
         }
@@ -156,7 +101,6 @@ public final class LingeringClose implements ContentReader.Sink {
     @Override
     public void end() {
         if (isOver.compareAndSet(false, true)) {
-            timer.cancel();
             exchange.succeeded();
         }
     }
@@ -165,7 +109,6 @@ public final class LingeringClose implements ContentReader.Sink {
     @Override
     public void failed(Throwable cause) {
         if (isOver.compareAndSet(false, true)) {
-            timer.cancel();
             exchange.failed(cause);
         }
     }

@@ -1,0 +1,247 @@
+package dev.rafthttp.relay.proxy;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.snapshot.SnapshotRejectedException;
+import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.faults.RelayFaults;
+import dev.rafthttp.relay.forwarding.WireTypes;
+import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.relay.traffic.Traffic;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.relay.PostForwarder;
+import dev.rafthttp.spi.relay.RefusalResponse;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes everything that arrives at the proxy of one member, and sends it to that member by the proxy of its sender. The
+ * sender decides, not the message's {@code from}, because members pass on the proposals of others.
+ *
+ * <p>One transport has validated each message, and the other encodes it again and writes its own headers. So the member
+ * gets exactly what was validated. Any thread.
+ */
+final class Crossing implements RaftCallback, PostForwarder {
+    private static final Logger LOG = LoggerFactory.getLogger(Crossing.class);
+
+    private static final String MALFORMED = "a field has the wrong wire type";
+
+    private final MemberId proxied;
+    private final Function<MemberId, @Nullable MemberProxy> proxies;
+    private final Predicate<MemberId> isRemoved;
+    private final Traffic traffic;
+    private final RelayEvents events;
+    private final @Nullable RelayFaults faults;
+    private final LogLimiter malformedLog = new LogLimiter(System::nanoTime);
+    private final LogLimiter snapshotLog = new LogLimiter(System::nanoTime);
+
+    /** @param proxies gives the proxy of a member; null if it has just been removed */
+    Crossing(
+            MemberId proxied,
+            Function<MemberId, @Nullable MemberProxy> proxies,
+            Predicate<MemberId> isRemoved,
+            Traffic traffic,
+            RelayEvents events,
+            Optional<FaultInjector> injector) {
+        this.proxied = proxied;
+        this.proxies = proxies;
+        this.isRemoved = isRemoved;
+        this.traffic = traffic;
+        this.events = events;
+        this.faults = injector.map(rules -> new RelayFaults(
+                        rules,
+                        proxied,
+                        this::send,
+                        id -> Optional.ofNullable(proxies.apply(id)).map(MemberProxy::streams),
+                        traffic))
+                .orElse(null);
+    }
+
+    /** Shows a message to the tap, unless etcd could not decode it. Then it is dropped. */
+    private boolean validate(Envelope envelope) {
+        Message message = envelope.message();
+        if (!WireTypes.areWrong(message)) {
+            traffic.tap().saw(message);
+            return true;
+        }
+        traffic.of(envelope.peer(), proxied).dropped(message.getType(), "malformed");
+        long suppressed = malformedLog.acquire();
+        if (suppressed >= 0) {
+            LOG.warn(
+                    "dropped {} from member {} to member {}, because {}; {} more since the last such line",
+                    message.getType(),
+                    envelope.peer(),
+                    proxied,
+                    MALFORMED,
+                    suppressed);
+        }
+        return false;
+    }
+
+    /** The proxy by which a message leaves. If there is none, the message is dropped. */
+    private @Nullable MemberProxy exit(Message message, MemberId sender) {
+        MemberProxy proxy = proxies.apply(sender);
+        if (proxy == null) {
+            traffic.of(sender, proxied).dropped(message.getType(), "no_proxy");
+        } else {
+            traffic.raft().saw(0, sender.value(), proxied.value(), message);
+        }
+        return proxy;
+    }
+
+    private static PeerUnreachableException noProxy(MemberId sender) {
+        return new PeerUnreachableException("there is no proxy for member " + sender + " now");
+    }
+
+    /** A message of a stream. */
+    @Override
+    public CompletionStage<Void> process(Envelope envelope) {
+        if (!validate(envelope)) {
+            return TAKEN;
+        }
+        return faults == null
+                ? send(envelope.message(), envelope.peer())
+                : faults.pass(envelope.message(), envelope.peer());
+    }
+
+    private CompletionStage<Void> send(Message message, MemberId sender) {
+        MemberProxy proxy = exit(message, sender);
+        return proxy == null ? TAKEN : proxy.send(message);
+    }
+
+    @Override
+    public CompletionStage<Void> forward(Envelope envelope) {
+        if (!validate(envelope)) {
+            throw new IllegalArgumentException(MALFORMED);
+        }
+        Message message = envelope.message();
+        MemberId sender = envelope.peer();
+        if (faults != null && faults.takes(message, sender)) {
+            return TAKEN;
+        }
+        MemberProxy proxy = exit(message, sender);
+        if (proxy == null) {
+            return CompletableFuture.failedStage(noProxy(sender));
+        }
+        AtomicBoolean isWritten = new AtomicBoolean();
+        return proxy.streams()
+                .post(Envelope.of(message), () -> isWritten.set(true))
+                .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure));
+    }
+
+    private void countPost(Envelope post, boolean isWritten, @Nullable Throwable failure) {
+        DirectionCounts counts = traffic.of(post.peer(), proxied);
+        MessageType type = post.message().getType();
+        if (failure == null) {
+            counts.out(type, 1);
+        } else if (Failures.cause(failure).getCause() instanceof RefusalResponse) {
+            counts.dropped(type, DropReason.REFUSED.label());
+        } else if (isWritten) {
+            counts.out(type, 1);
+            counts.inDoubt(1);
+        } else {
+            counts.dropped(type, DropReason.UNREACHABLE.label());
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data) {
+        if (!validate(snapshot)) {
+            throw new IllegalArgumentException(MALFORMED);
+        }
+        return sendSnapshot(snapshot, data);
+    }
+
+    private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
+        if (faults != null && faults.loses(snapshot.message(), snapshot.peer())) {
+            return SnapshotSender.unsent(data, new PeerUnreachableException("lost on purpose, by " + FaultsApi.PATH));
+        }
+        MemberProxy proxy = exit(snapshot.message(), snapshot.peer());
+        return proxy == null
+                ? SnapshotSender.unsent(data, noProxy(snapshot.peer()))
+                : proxy.transport().sendSnapshot(Envelope.of(snapshot.message()), data);
+    }
+
+    /**
+     * Takes the uploads of other relays, in the directory and within the quota of a store. WIRE: etcd ends a body that
+     * pauses for 5 s, so nothing is posted to it before the upload is complete.
+     */
+    SnapshotReceiver uploadsTo(FileSnapshotStore store) {
+        return new SnapshotReceiver() {
+            @Override
+            public Path directory() {
+                return store.directory();
+            }
+
+            @Override
+            public long freeBytes() throws IOException {
+                return store.freeBytes();
+            }
+
+            @Override
+            public CompletionStage<Void> receive(
+                    Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
+                if (!validate(snapshot)) {
+                    throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, MALFORMED);
+                }
+                return sendSnapshot(snapshot, SnapshotSource.of(data));
+            }
+        };
+    }
+
+    @Override
+    public boolean isIdRemoved(MemberId id) {
+        return isRemoved.test(id);
+    }
+
+    @Override
+    public void reportSlow(MemberId id, LinkStatus link) {
+        events.slow(proxied, id, link);
+        if (link.slow()) {
+            traffic.raft().slow(proxied, id);
+        }
+    }
+
+    @Override
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+        traffic.of(proxied, snapshot.peer()).snapshotEnded();
+        long suppressed = snapshotLog.acquire();
+        if (suppressed >= 0) {
+            LOG.info(
+                    "sending a snapshot from member {} to member {} ended: {}; {} more since the last such line",
+                    proxied,
+                    snapshot.peer(),
+                    status,
+                    suppressed);
+        }
+    }
+
+    @Override
+    public void reportRemoved(RemovedMemberException cause) {
+        // The couplings pass on each such response, and this is called only for the first.
+    }
+}

@@ -1,0 +1,103 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.SnapshotSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import org.eclipse.jetty.util.BufferUtil;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hands the data of a posted snapshot to the transport that forwards it, one piece at a time. Only the servlet's thread
+ * reads the request, so no read can outlast the exchange. The other side never blocks. Guarded by its own lock.
+ */
+final class SnapshotPipe implements SnapshotSource {
+    private static final int PIECE_BYTES = 64 << 10;
+
+    private final long size;
+    private ByteBuffer piece = BufferUtil.EMPTY_BUFFER;
+    private @Nullable Runnable demanded;
+    private @Nullable IOException failure;
+    private boolean isComplete;
+    private boolean isClosed;
+
+    /** @param size in bytes, or {@link #UNKNOWN_SIZE} */
+    SnapshotPipe(long size) {
+        this.size = size;
+    }
+
+    /** Copies the body until it ends or fails, or the pipe is closed. Blocks. The reader learns of a failure. */
+    void fillFrom(InputStream body) {
+        byte[] buffer = new byte[PIECE_BYTES];
+        try {
+            while (awaitEmpty()) {
+                int length = body.read(buffer);
+                if (length < 0) {
+                    publish(() -> isComplete = true);
+                    return;
+                }
+                publish(() -> piece = ByteBuffer.wrap(buffer, 0, length));
+            }
+        } catch (IOException e) {
+            publish(() -> failure = e);
+        }
+    }
+
+    /** Returns false if the pipe is closed. */
+    private synchronized boolean awaitEmpty() throws InterruptedIOException {
+        try {
+            while (piece.hasRemaining() && !isClosed) {
+                wait();
+            }
+            return !isClosed;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the server is stopping");
+        }
+    }
+
+    private void publish(Runnable change) {
+        Runnable readable;
+        synchronized (this) {
+            change.run();
+            readable = demanded;
+            demanded = null;
+        }
+        if (readable != null) {
+            readable.run();
+        }
+    }
+
+    @Override
+    public long size() {
+        return size;
+    }
+
+    @Override
+    public synchronized int read(long position, ByteBuffer target) throws IOException {
+        if (failure != null) {
+            throw failure;
+        }
+        int count = BufferUtil.put(piece, target);
+        notifyAll();
+        return isComplete ? -1 : count;
+    }
+
+    @Override
+    public void demand(Runnable readable) {
+        synchronized (this) {
+            if (!piece.hasRemaining() && !isComplete && failure == null) {
+                demanded = readable;
+                return;
+            }
+        }
+        readable.run();
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        notifyAll();
+    }
+}
