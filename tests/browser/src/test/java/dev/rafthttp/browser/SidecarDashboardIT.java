@@ -115,7 +115,11 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(laneCell("In doubt")).hasText(lane.get("inDoubt").getAsString());
         assertThat(laneCell("Waiting")).hasText(lane.get("queuedMessages").getAsString());
         assertThat(laneCell("Confirmed")).hasText("1,234");
-        assertThat(visible("#charts figure")).containsText("MsgAppResp");
+        // The page charts only what passes between two of its own samples.
+        await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
+            post(frames(1, 1));
+            assertThat(visible("#charts figure").innerText()).contains("MsgAppResp");
+        });
     }
 
     @Test
