@@ -7,9 +7,10 @@ import java.util.concurrent.CompletionStage;
 /**
  * The Raft node, as the transport sees it; etcd's {@code rafthttp.Raft}.
  *
- * <p>The transport's threads call these methods concurrently, and never inside {@link RaftTransport#send}. A method
- * may call the transport. No method may block, because a few threads read the network for all peers. If your Raft
- * library blocks, call it on an executor and return the stage of that task.
+ * <p>The transport's threads call these methods concurrently, and never inside {@link RaftTransport#send}. They are
+ * called without a lock, and may call the transport, including {@code close} and {@code removePeer}. No method may
+ * block, because a few threads read the network for all peers. If your Raft library blocks, call it on an executor and
+ * return the stage of that task.
  *
  * <p>Only {@link #process} has to be implemented, so a lambda will do at first. A node that changes its membership or
  * sends snapshots also needs the other methods.
@@ -52,7 +53,7 @@ public interface RaftCallback {
 
     /**
      * Whether a member has been removed from the cluster, so that it is rejected. Called for every message, so it must
-     * be fast. False unless it is overridden.
+     * be fast. False unless it is overridden, and if it throws.
      */
     default boolean isIdRemoved(MemberId id) {
         return false;

@@ -158,6 +158,9 @@ public interface RaftTransport extends AutoCloseable {
      * Closes all streams, ends all threads, and releases all sockets and buffers, within the configured time. Messages
      * that are still queued are dropped and counted. Further calls do nothing.
      *
+     * <p>A callback or listener may call this. On one of the transport's own threads it only begins to close and returns
+     * at once, so further callbacks may follow for a moment.
+     *
      * <p>Afterwards, {@link #send} drops and counts each message, and reports only the result of a MsgSnap. If Raft is
      * still busy with a report when the time is over, the thread of that report ends when Raft returns.
      */

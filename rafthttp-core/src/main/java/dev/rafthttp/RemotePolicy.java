@@ -12,6 +12,6 @@ public interface RemotePolicy {
     /** Allows no unknown member. */
     RemotePolicy DENY = (id, urls) -> false;
 
-    /** Decides about one member. Must not block. */
+    /** Decides about one member. Must not block. An exception denies. */
     boolean allows(MemberId id, List<URI> urls);
 }

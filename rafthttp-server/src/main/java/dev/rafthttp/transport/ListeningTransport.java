@@ -101,9 +101,9 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     }
 
     @Override
-    public void close() {
+    protected void shutDown() {
         server.close(runtime.closing());
-        super.close();
+        super.shutDown();
         uploads.ifPresent(Uploads::close);
         runtime.close();
     }

@@ -23,6 +23,7 @@ import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
 import dev.rafthttp.internal.util.CloseDeadline;
+import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
@@ -44,6 +45,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,6 +74,7 @@ public class PeerManager implements RaftTransport {
     private final SnapshotScheduler snapshotScheduler;
     private final LogLimiter unknownPeerLog;
     private final UUID instance = UUID.randomUUID();
+    private final AtomicBoolean closing = new AtomicBoolean();
     private final Registry registry = new Registry();
     private final StreamControl streams;
 
@@ -480,8 +483,7 @@ public class PeerManager implements RaftTransport {
                 LOG.debug("member {} introduces itself with URLs \"{}\": {}", id, peerUrls, e.getMessage());
                 return;
             }
-            // The policy is the user's code. No lock is held while it runs.
-            if (config.remotePolicy().allows(id, urls)) {
+            if (isAllowed(id, urls)) {
                 addIntroduced(id, urls);
             }
         }
@@ -494,6 +496,19 @@ public class PeerManager implements RaftTransport {
         @Override
         public UUID instance() {
             return instance;
+        }
+    }
+
+    /** The policy is the user's code. No lock is held while it runs. */
+    private boolean isAllowed(MemberId id, List<URI> urls) {
+        try {
+            return config.remotePolicy().allows(id, urls);
+        } catch (RuntimeException | Error e) {
+            FatalErrors.report(e);
+            if (unknownPeerLog.acquire() >= 0) {
+                LOG.error("the remote policy failed for member {}, which is not admitted", id, e);
+            }
+            return false;
         }
     }
 
@@ -525,12 +540,17 @@ public class PeerManager implements RaftTransport {
     }
 
     @Override
-    public void close() {
+    public final void close() {
+        // Closing calls the user's code, which may call this again.
+        if (closing.compareAndSet(false, true)) {
+            runtime.runShutdown(this::shutDown);
+        }
+    }
+
+    /** The steps of {@link #close}. Called once, on a thread that may wait for the transport's threads. */
+    protected void shutDown() {
         List<PeerConnections> all;
         synchronized (this) {
-            if (state == State.CLOSED) {
-                return;
-            }
             state = State.CLOSED;
             all = peers.all();
         }

@@ -44,6 +44,7 @@ public final class TransportRuntime implements AutoCloseable {
     private final SystemScheduler scheduler;
     private final Optional<TlsReloader> tls;
     private final PeerEnvironment environment;
+    private final OwnThreads ownThreads = new OwnThreads();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     // Guarded by this.
@@ -67,10 +68,12 @@ public final class TransportRuntime implements AutoCloseable {
         JettyVersion.check(Jetty.VERSION);
         this.config = config;
         String name = name();
-        threads = config.executor().<ThreadPool>map(BorrowedPool::new).orElseGet(() -> threads(name));
+        threads = config.executor()
+                .<ThreadPool>map(users -> new BorrowedPool(task -> users.execute(ownThreads.mark(task))))
+                .orElseGet(() -> threads(name));
         scheduler =
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
-        executor = new TransportThreads(threads, name + "-late");
+        executor = new TransportThreads(threads, name + "-late", ownThreads);
         tls = config.tls().map(this::reloader);
         environment =
                 new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, coupler, received);
@@ -80,8 +83,13 @@ public final class TransportRuntime implements AutoCloseable {
         return "rafthttp-" + config.memberId();
     }
 
-    private static QueuedThreadPool threads(String name) {
-        QueuedThreadPool threads = new QueuedThreadPool();
+    private QueuedThreadPool threads(String name) {
+        QueuedThreadPool threads = new QueuedThreadPool() {
+            @Override
+            public Thread newThread(Runnable worker) {
+                return super.newThread(ownThreads.mark(worker));
+            }
+        };
         threads.setName(name);
         threads.setDaemon(true);
 
@@ -165,6 +173,20 @@ public final class TransportRuntime implements AutoCloseable {
                     "the executor of member " + config.memberId() + " has started no task within "
                             + config.streamTimeout().toMillis()
                             + " ms: the client and each listening address keep one of its threads, so it needs more, as a cached pool has");
+        }
+    }
+
+    /**
+     * Runs the steps that close the transport. They wait for its threads, so if a callback on one of those asks, they run
+     * on a new thread, and this returns at once.
+     */
+    public void runShutdown(Runnable steps) {
+        if (ownThreads.includesCurrent()) {
+            Thread closer = new Thread(steps, name() + "-close");
+            closer.setDaemon(true);
+            closer.start();
+        } else {
+            steps.run();
         }
     }
 

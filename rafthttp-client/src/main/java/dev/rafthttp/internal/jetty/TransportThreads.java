@@ -29,10 +29,10 @@ final class TransportThreads implements Executor {
     private final ThreadPoolExecutor spare;
 
     /** @param threadName of the spare thread, which is a daemon */
-    TransportThreads(Executor pool, String threadName) {
+    TransportThreads(Executor pool, String threadName, OwnThreads own) {
         this.pool = pool;
         spare = new ThreadPoolExecutor(1, 1, KEPT_MILLIS, TimeUnit.MILLISECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread thread = new Thread(task, threadName);
+            Thread thread = new Thread(own.mark(task), threadName);
             thread.setDaemon(true);
             return thread;
         });

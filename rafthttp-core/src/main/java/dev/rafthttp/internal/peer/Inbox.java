@@ -8,6 +8,7 @@ import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.MessageRules;
+import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
@@ -42,7 +43,7 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
         this.callback = callback;
         this.peer = peer;
         this.stats = stats;
-        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, config.unknownTypes());
+        this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
         this.proposals = new ProposalQueue(config.queueMessages(), config.queueBytes(), executor, this);
     }
 

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,8 +20,11 @@ public final class SourceReader {
     private static final Logger LOG = LoggerFactory.getLogger(SourceReader.class);
 
     private final SnapshotSource source;
-    private final long size;
     private final Executor executor;
+
+    // Set by the constructor. A failure is kept for the first read, so that it is reported like any other.
+    private long size = SnapshotSource.UNKNOWN_SIZE;
+    private @Nullable IOException sizeFailure;
 
     /** Belongs to the pending read, and between reads to the transfer. */
     private long position;
@@ -33,8 +37,12 @@ public final class SourceReader {
 
     SourceReader(SnapshotSource source, Executor executor) {
         this.source = source;
-        this.size = source.size();
         this.executor = executor;
+        try {
+            size = source.size();
+        } catch (RuntimeException | Error e) {
+            sizeFailure = new IOException("the size of the snapshot data cannot be read: " + e, e);
+        }
     }
 
     /** In bytes; negative if unknown. */
@@ -78,6 +86,9 @@ public final class SourceReader {
     }
 
     private int readChecked(ByteBuffer target) throws IOException {
+        if (sizeFailure != null) {
+            throw sizeFailure;
+        }
         int count = source.read(position, target);
         position += Math.max(0, count);
         if (count < 0 && position < size) {
@@ -90,7 +101,12 @@ public final class SourceReader {
     }
 
     boolean canRewind() {
-        return source.canRewind();
+        try {
+            return source.canRewind();
+        } catch (RuntimeException | Error e) {
+            LOG.warn("SnapshotSource.canRewind threw an exception, so the data is not read again", e);
+            return false;
+        }
     }
 
     /** Goes back to the first byte. Not while a read is pending. */

@@ -2,63 +2,82 @@ package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.internal.util.Clock;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The time since which a peer has been active; etcd's {@code peerStatus}. A peer is active while a stream is attached.
- * Without a stream, it is active from a successful post until the next post that fails. Guarded by its own lock, which
- * is taken when a stream or post begins or ends.
+ * Without a stream, it is active from a successful post until the next post that fails.
+ *
+ * <p>Any thread. Changes are reported in order and without the lock: a thread that finds another one reporting leaves
+ * its change to that one.
  */
 final class Activity {
     private final Clock clock;
     private final Consumer<Boolean> changed;
+
+    // Guarded by this.
+    private final Queue<Boolean> unreported = new ArrayDeque<>();
+    private boolean reporting;
     private int attachedStreams;
     private boolean closed;
     private @Nullable Instant since;
 
+    /** @param changed must not throw */
     Activity(Clock clock, Consumer<Boolean> changed) {
         this.clock = clock;
         this.changed = changed;
     }
 
-    synchronized void attached() {
-        attachedStreams++;
-        begin();
+    void attached() {
+        update(() -> {
+            attachedStreams++;
+            begin();
+        });
     }
 
-    synchronized void detached() {
-        if (--attachedStreams == 0) {
-            end();
-        }
+    void detached() {
+        update(() -> {
+            if (--attachedStreams == 0) {
+                end();
+            }
+        });
     }
 
-    synchronized void posted() {
-        begin();
+    void posted() {
+        update(this::begin);
     }
 
     /** The peer is silent. Its streams may stay open, but it is not active before it has been heard again. */
-    synchronized void unresponsive() {
-        end();
+    void unresponsive() {
+        update(this::end);
     }
 
-    synchronized void responsive() {
-        if (attachedStreams > 0) {
-            begin();
-        }
+    void responsive() {
+        update(() -> {
+            if (attachedStreams > 0) {
+                begin();
+            }
+        });
     }
 
-    synchronized void postFailed() {
-        if (attachedStreams == 0) {
-            end();
-        }
+    void postFailed() {
+        update(() -> {
+            if (attachedStreams == 0) {
+                end();
+            }
+        });
     }
 
     /** The peer has been removed. From now on it is not active, whatever its last streams and posts do. */
-    synchronized void close() {
-        closed = true;
-        end();
+    void close() {
+        update(() -> {
+            closed = true;
+            end();
+        });
     }
 
     synchronized Optional<Instant> since() {
@@ -68,19 +87,32 @@ final class Activity {
     private void begin() {
         if (since == null && !closed) {
             since = clock.now();
-            changed.accept(true);
+            unreported.add(true);
         }
     }
 
     private void end() {
         if (since != null) {
             since = null;
-            changed.accept(false);
+            unreported.add(false);
         }
     }
 
-    @Override
-    public synchronized String toString() {
-        return attachedStreams + " streams attached, " + (since == null ? "not active" : "active since " + since);
+    private void update(Runnable change) {
+        synchronized (this) {
+            change.run();
+            if (reporting || unreported.isEmpty()) {
+                return;
+            }
+            reporting = true;
+        }
+        for (Boolean active = nextReport(); active != null; active = nextReport()) {
+            changed.accept(active);
+        }
+    }
+
+    private synchronized @Nullable Boolean nextReport() {
+        reporting = !unreported.isEmpty();
+        return unreported.poll();
     }
 }

@@ -8,7 +8,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.PeerUrls;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -20,6 +19,7 @@ import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.LogLimiter;
@@ -60,7 +60,7 @@ final class ClusterGuard {
 
     private final PeerEnvironment environment;
     private final TransportConfig config;
-    private final RaftCallback callback;
+    private final RemovalCheck removed;
     private final PeerRegistry registry;
     private final MessageRules rules;
 
@@ -75,9 +75,9 @@ final class ClusterGuard {
         this.trust = trust;
         this.environment = environment;
         this.config = environment.config();
-        this.callback = environment.callback();
+        this.removed = new RemovalCheck(environment.callback());
         this.registry = registry;
-        this.rules = new MessageRules(config.memberId(), callback::isIdRemoved, config.unknownTypes());
+        this.rules = new MessageRules(config.memberId(), removed, config.unknownTypes());
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
@@ -133,7 +133,7 @@ final class ClusterGuard {
         MemberId id = parse(from)
                 .orElseThrow(() ->
                         new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(from) + " is not a member ID"));
-        if (callback.isIdRemoved(id)) {
+        if (removed.test(id)) {
             throw new RefusedException(Refusal.REMOVED_MEMBER, "member " + id + " has been removed");
         }
         Optional<Peer> peer = registry.find(id);
@@ -327,7 +327,7 @@ final class ClusterGuard {
     }
 
     private void checkNotRemoved(MemberId id) throws RefusedException {
-        if (callback.isIdRemoved(id)) {
+        if (removed.test(id)) {
             throw new RefusedException(Refusal.POST_FROM_REMOVED_MEMBER, "member " + id + " has been removed");
         }
     }

@@ -222,11 +222,15 @@ public final class RaftHttpServer implements AutoCloseable {
      *
      * @param deadline shared with the other parts of the transport
      */
-    public synchronized void close(CloseDeadline deadline) {
-        Server running = jetty;
-        if (running != null) {
+    public void close(CloseDeadline deadline) {
+        Server running;
+        synchronized (this) {
+            running = jetty;
             jetty = null;
             urls = List.of();
+        }
+        // Without the lock, because stopping calls the user's code and waits for it.
+        if (running != null) {
             // At most half of what is left, so that a Raft that holds a post leaves time to the other parts.
             responses.await(deadline.leftMillis() / 2);
             stop(running, deadline);

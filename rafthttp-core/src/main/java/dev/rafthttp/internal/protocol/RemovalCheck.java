@@ -1,0 +1,37 @@
+package dev.rafthttp.internal.protocol;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.LogLimiter;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks Raft whether a member has been removed. An exception counts as no, because a member that hears of its removal
+ * stops for good. Any thread.
+ */
+public final class RemovalCheck implements Predicate<MemberId> {
+    private static final Logger LOG = LoggerFactory.getLogger(RemovalCheck.class);
+
+    private final RaftCallback raft;
+    private final LogLimiter log = new LogLimiter(System::nanoTime);
+
+    public RemovalCheck(RaftCallback raft) {
+        this.raft = raft;
+    }
+
+    @Override
+    public boolean test(MemberId id) {
+        try {
+            return raft.isIdRemoved(id);
+        } catch (RuntimeException | Error e) {
+            FatalErrors.report(e);
+            if (log.acquire() >= 0) {
+                LOG.error("isIdRemoved failed for member {}, which is treated as not removed", id, e);
+            }
+            return false;
+        }
+    }
+}
