@@ -132,7 +132,7 @@ class InjectionTest {
 
         assertThatThrownBy(() -> builder.build(sender))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("both the files of peer TLS and an SSLContext are set");
+                .hasMessageContaining("both TLS files and an SSLContext are set");
     }
 
     private void connect(
