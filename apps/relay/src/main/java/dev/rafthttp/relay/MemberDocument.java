@@ -1,21 +1,20 @@
 package dev.rafthttp.relay;
 
-import com.google.gson.JsonElement;
+import static dev.rafthttp.admin.json.JsonFields.checked;
+
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.admin.json.Documents;
+import dev.rafthttp.admin.json.JsonFields;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.relay.proxy.RelayMember;
 import dev.rafthttp.relay.proxy.Topology;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
 /**
  * A member in JSON, for the file and the API. Its form is {@code {"name": …, "frontend": URL or [URL…], "target" or
@@ -28,8 +27,6 @@ record MemberDocument(
         Optional<URI> target,
         Optional<URI> uplink,
         Optional<Boolean> learner) {
-
-    private static final String EITHER_SCHEME = "http(s)";
 
     /** The file in which a relay keeps the members that were added and removed at run time. */
     static ChangesFile<RelayMember> file(Path folder, Topology topology) {
@@ -78,58 +75,29 @@ record MemberDocument(
 
     private static RelayMember parse(MemberId id, JsonObject json, Topology topology, boolean needsFrontend) {
         String hop = topology.nextHopName(id);
-        List<String> errors = new ArrayList<>();
-        Set<String> unknown = new TreeSet<>(json.keySet());
-        unknown.removeAll(Set.of("id", "name", "frontend", "learner", hop));
-        for (String field : unknown) {
-            errors.add("\"" + field + "\": expected only name, frontend and " + hop);
+        JsonFields fields = new JsonFields(json).only("id", "name", "frontend", "learner", hop);
+        Optional<String> name = fields.required(
+                "name",
+                "a name without '=' and ','",
+                checked(text -> text, text -> !text.isBlank() && !text.contains("=") && !text.contains(",")));
+        String expected = HttpUrl.expected(topology.scheme());
+        Function<String, URI> url = text -> HttpUrl.parse(text, topology.scheme());
+        List<URI> frontends = fields.oneOrList("frontend", expected, url);
+        List<URI> nextHop = topology.allowsEitherScheme()
+                ? fields.oneOrList(hop, HttpUrl.EXPECTED_OF_PEER, HttpUrl::parsePeer)
+                : fields.oneOrList(hop, expected, url);
+        fields.validate();
+        if (needsFrontend && frontends.isEmpty()) {
+            fields.reject("frontend", "at least one " + expected);
         }
-        String name = string(json.get("name"));
-        if (name.isBlank() || name.contains("=") || name.contains(",")) {
-            errors.add("name " + json.get("name") + ": expected a name without '=' and ','");
+        if (nextHop.size() != 1) {
+            fields.reject(hop, "one URL");
+        } else if (frontends.contains(nextHop.get(0))) {
+            fields.reject(hop, "another URL than the frontend");
         }
-        String scheme = topology.scheme();
-        List<URI> frontends = urls("frontend", json.get("frontend"), scheme, errors);
-        String hopScheme = topology.allowsEitherScheme() ? EITHER_SCHEME : scheme;
-        List<URI> nextHop = urls(hop, json.get(hop), hopScheme, errors);
-        if (needsFrontend && frontends.isEmpty() && errors.isEmpty()) {
-            errors.add("frontend: expected at least one " + HttpUrl.expected(scheme));
-        }
-        if (nextHop.size() != 1 && errors.isEmpty()) {
-            errors.add(hop + ": expected one " + HttpUrl.expected(hopScheme));
-        }
-        if (errors.isEmpty() && frontends.contains(nextHop.get(0))) {
-            errors.add(hop + " \"" + nextHop.get(0) + "\": expected another URL than the frontend");
-        }
-        if (!errors.isEmpty()) {
-            throw new IllegalArgumentException(String.join("; ", errors));
-        }
-        return new RelayMember(
-                id, name, frontends, nextHop.get(0), string(json.get("learner")).equals("true"));
-    }
-
-    private static String string(@Nullable JsonElement element) {
-        return element != null && element.isJsonPrimitive() ? element.getAsString() : "";
-    }
-
-    private static List<URI> urls(String field, @Nullable JsonElement element, String scheme, List<String> errors) {
-        List<URI> urls = new ArrayList<>();
-        if (element == null) {
-            errors.add(field + " is missing: expected " + HttpUrl.expected(scheme));
-            return urls;
-        }
-        List<JsonElement> elements =
-                element.isJsonArray() ? element.getAsJsonArray().asList() : List.of(element);
-        for (JsonElement each : elements) {
-            try {
-                urls.add(
-                        scheme.equals(EITHER_SCHEME)
-                                ? HttpUrl.parsePeer(string(each))
-                                : HttpUrl.parse(string(each), scheme));
-            } catch (IllegalArgumentException e) {
-                errors.add(field + " " + each + ": expected " + HttpUrl.expected(scheme) + "; " + e.getMessage());
-            }
-        }
-        return urls;
+        boolean learner =
+                fields.optional("learner", "true or false", "true"::equals).orElse(false);
+        fields.validate();
+        return new RelayMember(id, name.orElseThrow(), frontends, nextHop.get(0), learner);
     }
 }

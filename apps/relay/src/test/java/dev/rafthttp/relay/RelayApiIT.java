@@ -379,7 +379,8 @@ class RelayApiIT {
         assertBad(
                 "/v1/members/b",
                 "{\"name\":\"\",\"frontend\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
-                "\"uplink\": expected only name, frontend and target; name \"\": expected a name without '=' and ',';"
+                "uplink is unknown: expected only id, name, frontend, learner, target;"
+                        + " name \"\": expected a name without '=' and ',';"
                         + " frontend \"ftp://x:1\": expected http://HOST:PORT; its scheme is neither http nor https; target"
                         + " 7: expected http://HOST:PORT; its scheme is neither http nor https");
         assertBad(

@@ -168,9 +168,9 @@ class PeersIT extends SidecarFixture {
             {"{}", "peers is missing", "removed is missing"},
             {"{\"peers\":[],\"removed\":{}}", "peers []", "removed {}"},
             {"{\"peers\":{" + c + "},\"removed\":[\"xyz\"]}", "xyz"},
-            {"{\"peers\":{" + c + ",\"d\":{\"urls\":[]}},\"removed\":[]}", "peer d: urls []"},
+            {"{\"peers\":{" + c + ",\"d\":{\"urls\":[]}},\"removed\":[]}", "peers.d.urls []"},
             {"{\"peers\":{" + c + "},\"removed\":[7]}", "removed"},
-            {"{\"peers\":{" + c + "},\"removed\":[],\"more\":1}", "\"more\": expected only peers and removed"},
+            {"{\"peers\":{" + c + "},\"removed\":[],\"more\":1}", "more is unknown: expected only peers, removed"},
         }) {
             assertRefused(put(peers, wrong[0]), 400, wrong);
         }

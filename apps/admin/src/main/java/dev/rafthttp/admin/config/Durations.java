@@ -3,10 +3,8 @@ package dev.rafthttp.admin.config;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /** Parses durations as etcd does, which uses Go's {@code time.ParseDuration}. None is negative. */
 public final class Durations {
@@ -51,22 +49,5 @@ public final class Durations {
             throw new IllegalArgumentException("expected at most 2562047h");
         }
         return Duration.ofNanos(nanos.longValue());
-    }
-
-    /** Reads a duration above 0 and up to an hour. Empty if the text is null, or is invalid and added to the errors. */
-    public static Optional<Duration> read(String name, @Nullable String text, ValidationErrors errors) {
-        if (text == null) {
-            return Optional.empty();
-        }
-        try {
-            Duration duration = parse(text);
-            if (!duration.isZero() && duration.compareTo(Duration.ofHours(1)) <= 0) {
-                return Optional.of(duration);
-            }
-            errors.add(name, text, "more than 0, and at most 1h");
-        } catch (IllegalArgumentException e) {
-            errors.add(name, text, EXPECTED);
-        }
-        return Optional.empty();
     }
 }

@@ -73,12 +73,12 @@ class FaultPlanTest {
                         "rules[0].action \"lose\": expected one of drop, delay, duplicate, reorder, cut, throttle",
                         "rules[0].from \"bert\"",
                         "rules[0].types \"MsgNothing\"",
-                        "rules[0].probability \"2\"",
+                        "rules[0].probability 2",
                         "rules[0].limit",
                         "rules[1].lane \"fast\"",
                         "rules[2].when is unknown",
                         "rules[3].action is missing",
-                        "rules[4] \"3\"");
+                        "rules[4] 3");
     }
 
     @Test

@@ -1,17 +1,15 @@
 package dev.rafthttp.sidecar.peers;
 
-import com.google.gson.JsonElement;
+import static dev.rafthttp.admin.json.JsonFields.checked;
+
 import com.google.gson.JsonObject;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.HttpUrl;
+import dev.rafthttp.admin.json.JsonFields;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A peer, as the options, the file of peers and the API describe it.
@@ -39,7 +37,7 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
                 return dialect;
             }
         }
-        throw new IllegalArgumentException("dialect \"" + label + "\": expected " + DIALECTS);
+        throw new IllegalArgumentException("there is no dialect \"" + label + "\"");
     }
 
     /**
@@ -49,48 +47,21 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
      * @throws IllegalArgumentException naming every error, with the value and what is expected
      */
     static NodePeer parse(MemberId id, JsonObject json, Dialect usual) {
-        List<String> errors = new ArrayList<>();
-        Set<String> unknown = new TreeSet<>(json.keySet());
-        unknown.removeAll(Set.of("id", "urls", "dialect"));
-        unknown.forEach(field -> errors.add("\"" + field + "\": expected only urls and dialect"));
-        if (json.has("id") && !string(json.get("id")).equals(id.toString())) {
-            errors.add("id " + json.get("id") + ": expected \"" + id + "\", as in the path");
-        }
-        List<URI> urls = urls(json.get("urls"), errors);
-        Dialect dialect = usual;
-        if (json.has("dialect")) {
-            try {
-                dialect = dialect(string(json.get("dialect")));
-            } catch (IllegalArgumentException e) {
-                errors.add("dialect " + json.get("dialect") + ": expected " + DIALECTS);
-            }
-        }
-        if (!errors.isEmpty()) {
-            throw new IllegalArgumentException(String.join("; ", errors));
-        }
-        return new NodePeer(id, urls, dialect);
+        JsonFields fields = new JsonFields(json);
+        NodePeer peer = read(id, fields, usual);
+        fields.validate();
+        return peer;
     }
 
-    private static String string(@Nullable JsonElement element) {
-        return element != null && element.isJsonPrimitive() ? element.getAsString() : "";
-    }
-
-    private static List<URI> urls(@Nullable JsonElement element, List<String> errors) {
-        List<URI> urls = new ArrayList<>();
-        if (element == null
-                || !element.isJsonArray()
-                || element.getAsJsonArray().isEmpty()) {
-            errors.add("urls " + (element == null ? "is missing" : element) + ": expected a list of one or more "
-                    + HttpUrl.EXPECTED_OF_PEER);
-            return urls;
+    /** As {@link #parse}, but leaves the errors in the fields. */
+    static NodePeer read(MemberId id, JsonFields fields, Dialect usual) {
+        fields.only("id", "urls", "dialect");
+        fields.optional("id", "\"" + id + "\", as in the path", checked(text -> text, id.toString()::equals));
+        List<URI> urls = fields.list("urls", HttpUrl.EXPECTED_OF_PEER, HttpUrl::parsePeer);
+        if (urls.isEmpty() && fields.isValid()) {
+            fields.reject("urls", "at least one " + HttpUrl.EXPECTED_OF_PEER);
         }
-        for (JsonElement each : element.getAsJsonArray()) {
-            try {
-                urls.add(HttpUrl.parsePeer(string(each)));
-            } catch (IllegalArgumentException e) {
-                errors.add("urls " + each + ": expected " + HttpUrl.EXPECTED_OF_PEER + "; " + e.getMessage());
-            }
-        }
-        return urls;
+        return new NodePeer(
+                id, urls, fields.optional("dialect", DIALECTS, NodePeer::dialect).orElse(usual));
     }
 }

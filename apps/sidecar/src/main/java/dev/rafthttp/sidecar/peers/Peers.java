@@ -8,8 +8,7 @@ import dev.rafthttp.admin.http.RefusedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,18 +25,11 @@ import java.util.function.Function;
 public final class Peers {
     private final RaftTransport transport;
     private final MemberId member;
-    private final Dialect usual;
     private final int max;
     private final ChangesFile<NodePeer> file;
     private ChangesFile.Changes<NodePeer> changes;
     private final RemovedMembers removed;
     private final Map<Long, NodePeer> peers = new ConcurrentHashMap<>();
-
-    /**
-     * The peers' IDs, sorted. They are searched for every message that the node sends, so they are an array of
-     * primitives.
-     */
-    private volatile long[] ids = {};
 
     /**
      * Reads the changes that were kept, and adds the peers to the transport.
@@ -64,7 +56,6 @@ public final class Peers {
         this.max = max;
         this.transport = transport;
         this.member = member;
-        this.usual = usual;
         this.removed = removed;
         this.file = new ChangesFile<>(
                 stateDir.resolve("peers.json"),
@@ -81,27 +72,22 @@ public final class Peers {
             peers.remove(id.value());
             removed.add(id);
         }
-        publishIds();
         all().forEach(peer -> transport.addPeer(peer.id(), peer.urls(), peer.dialect()));
     }
 
     public boolean isPeer(long id) {
-        return Arrays.binarySearch(ids, id) >= 0;
+        return peers.containsKey(id);
     }
 
     public boolean isRemoved(MemberId id) {
         return removed.contains(id);
     }
 
-    Dialect usualDialect() {
-        return usual;
-    }
-
     /** All peers, sorted by ID. */
     public List<NodePeer> all() {
-        List<NodePeer> all = new ArrayList<>(peers.values());
-        all.sort((a, b) -> a.id().compareTo(b.id()));
-        return all;
+        return peers.values().stream()
+                .sorted(Comparator.comparing(NodePeer::id))
+                .toList();
     }
 
     Optional<NodePeer> find(MemberId id) {
@@ -209,7 +195,6 @@ public final class Peers {
     private void set(NodePeer peer) {
         MemberId id = peer.id();
         NodePeer before = peers.put(id.value(), peer);
-        publishIds();
         if (before == null || before.dialect() != peer.dialect()) {
             // The dialect, and with it the side that dials, cannot change after a peer has been added.
             transport.removePeer(id);
@@ -221,12 +206,7 @@ public final class Peers {
 
     private void forget(MemberId id) {
         peers.remove(id.value());
-        publishIds();
         transport.removePeer(id);
-    }
-
-    private void publishIds() {
-        ids = peers.keySet().stream().mapToLong(Long::longValue).sorted().toArray();
     }
 
     @Override

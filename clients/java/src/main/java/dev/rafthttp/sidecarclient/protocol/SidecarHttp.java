@@ -44,9 +44,6 @@ public final class SidecarHttp implements AutoCloseable {
     /** The sidecar is on the same machine, and responds much sooner if it responds at all. */
     private static final long RESPONSE_SECONDS = 5;
 
-    /** A node that is busy holds its posts back, as it does with those of its sidecar. */
-    private static final long POST_SECONDS = 30;
-
     /** A selector, and a few threads that read three connections. */
     private static final int THREADS = 8;
 
@@ -117,16 +114,16 @@ public final class SidecarHttp implements AutoCloseable {
      * @throws IOException if there is none
      */
     public ContentResponse ask(HttpMethod method, String path) throws IOException, InterruptedException {
-        return whole(request(method, path), RESPONSE_SECONDS);
+        return whole(request(method, path));
     }
 
-    private static ContentResponse whole(Request request, long seconds) throws IOException, InterruptedException {
+    private static ContentResponse whole(Request request) throws IOException, InterruptedException {
         try {
-            return request.timeout(seconds, TimeUnit.SECONDS).send();
+            return request.timeout(RESPONSE_SECONDS, TimeUnit.SECONDS).send();
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e);
         } catch (TimeoutException e) {
-            throw noResponse(seconds, e);
+            throw noResponse(e);
         }
     }
 
@@ -154,22 +151,6 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a {@code POST}, and waits for the whole response, for at most 30 s.
-     *
-     * @param path the path, and the query if there is one
-     * @return the body of the response, of at most 2 MiB
-     * @throws IOException if there is no response, or its status is not 2xx
-     */
-    public String post(String path, String contentType, byte[] body) throws IOException, InterruptedException {
-        Request request = request(HttpMethod.POST, path).body(new BytesRequestContent(contentType, body));
-        ContentResponse response = whole(request, POST_SECONDS);
-        if (!HttpStatus.isSuccess(response.getStatus())) {
-            throw refused(response.getStatus(), response.getContentAsString());
-        }
-        return response.getContentAsString();
-    }
-
-    /**
      * Sends a {@code PUT} with JSON, and waits for the response, for at most 5 s.
      *
      * @throws IOException if there is no response, or its status is not 2xx
@@ -177,7 +158,7 @@ public final class SidecarHttp implements AutoCloseable {
     public void put(String path, String json) throws IOException, InterruptedException {
         Request request = request(HttpMethod.PUT, path)
                 .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8)));
-        ContentResponse response = whole(request, RESPONSE_SECONDS);
+        ContentResponse response = whole(request);
         if (!HttpStatus.isSuccess(response.getStatus())) {
             throw refused(response.getStatus(), response.getContentAsString());
         }
@@ -194,12 +175,12 @@ public final class SidecarHttp implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IOException(String.valueOf(e.getCause()), e);
         } catch (TimeoutException e) {
-            throw noResponse(RESPONSE_SECONDS, e);
+            throw noResponse(e);
         }
     }
 
-    private static IOException noResponse(long seconds, TimeoutException cause) {
-        return new IOException("no response within " + seconds + " s", cause);
+    private static IOException noResponse(TimeoutException cause) {
+        return new IOException("no response within " + RESPONSE_SECONDS + " s", cause);
     }
 
     /** The exception for a response with an unexpected status. */

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,6 +97,7 @@ abstract class RaftStoreChecks {
     }
 
     @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void shouldLoseNoAcknowledgedWriteWhenEachLeaderIsSignalledTogetherWithItsSidecar() throws Exception {
         for (String id : List.of("1", "2", "3")) {
             members.add(new RaftMember(id, folder));
