@@ -3,8 +3,8 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.admin.events.Repeated;
 import dev.rafthttp.admin.json.SnapshotDocument;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.spi.PeerListener;
@@ -28,13 +28,13 @@ public final class RelayEvents implements Coupling.Listener {
     static final Duration TOLD_EVERY = Duration.ofSeconds(10);
 
     private final Topology topology;
-    private final Repeated.Later later;
+    private final Coalescer.Later later;
     private final EventLog.Buffer members;
     private final EventLog.Buffer lanes;
     private final EventLog.Buffer progress;
     private final EventLog.Buffer snapshots;
-    private final Repeated<Dial, String> dials;
-    private final Repeated<Refusal, String> refusals;
+    private final Coalescer<Dial, String> dials;
+    private final Coalescer<Refusal, String> refusals;
 
     private record Member(
             MemberId member,
@@ -90,7 +90,7 @@ public final class RelayEvents implements Coupling.Listener {
      * @param log receives the events
      * @param later reports repeated events when their time has come
      */
-    public RelayEvents(EventLog log, Topology topology, Repeated.Later later) {
+    public RelayEvents(EventLog log, Topology topology, Coalescer.Later later) {
         this.topology = topology;
         this.later = later;
         members = log.keepingAll();
@@ -99,7 +99,7 @@ public final class RelayEvents implements Coupling.Listener {
         snapshots = log.keepingAll();
         EventLog.Buffer failures = log.keepingNewest();
         EventLog.Buffer refused = log.keepingNewest();
-        dials = new Repeated<>(
+        dials = new Coalescer<>(
                 TOLD_EVERY.toMillis(),
                 (dial, count, total, reason) -> failures.add(
                         "dial-failed",
@@ -112,7 +112,7 @@ public final class RelayEvents implements Coupling.Listener {
                                 reason,
                                 count,
                                 total)));
-        refusals = new Repeated<>(
+        refusals = new Coalescer<>(
                 TOLD_EVERY.toMillis(),
                 (refusal, count, total, reason) -> refused.add(
                         refusal.isDuplicateMember() ? "duplicate-member" : "request-refused",

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.admin.events.Repeated;
+import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.Routed;
@@ -20,7 +20,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
 public final class UnsentMessages {
     private static final long EVENT_INTERVAL_MILLIS = 1_000;
 
-    private final Repeated<DropReason, Routed> dropped;
+    private final Coalescer<DropReason, Routed> dropped;
 
     /** One limiter per reason, so that one error of the node does not hide another. */
     private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
@@ -30,7 +30,7 @@ public final class UnsentMessages {
             String reason, long messages, long total, String type, String from, String to, Optional<String> group) {}
 
     UnsentMessages(NodeEvents events) {
-        dropped = new Repeated<>(
+        dropped = new Coalescer<>(
                 EVENT_INTERVAL_MILLIS,
                 (reason, count, total, last) -> events.messagesDropped(
                         reason.label(),
