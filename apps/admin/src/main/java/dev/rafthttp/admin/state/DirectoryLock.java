@@ -60,7 +60,7 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /** Creates a directory and its missing parents so that they survive a power failure. */
-    private static void create(Path directory) throws IOException {
+    static void create(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null && !Files.isDirectory(directory)) {
             create(parent);

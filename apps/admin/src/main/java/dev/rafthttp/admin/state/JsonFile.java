@@ -17,7 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** A file with one JSON object in a locked directory, which is always replaced as a whole. Not thread-safe. */
+/** A file with one JSON object, which is always replaced as a whole. Not thread-safe. */
 public final class JsonFile {
     /** Thousands of members, or tens of thousands of removed ones. */
     private static final int MAX_BYTES = 1 << 20;
@@ -79,6 +79,8 @@ public final class JsonFile {
             if (bytes.remaining() > MAX_BYTES) {
                 throw new IOException("it would have " + bytes.remaining() + " bytes, above the limit of " + MAX_BYTES);
             }
+            Path directory = file.toAbsolutePath().resolveSibling("");
+            DirectoryLock.create(directory);
             try (FileChannel channel = FileChannel.open(
                     temporary,
                     StandardOpenOption.CREATE,
@@ -90,7 +92,7 @@ public final class JsonFile {
                 channel.force(true);
             }
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-            DirectoryLock.sync(file.toAbsolutePath().resolveSibling(""));
+            DirectoryLock.sync(directory);
         } catch (IOException e) {
             throw new StateFileException(file, "cannot be written: " + e, e);
         }

@@ -34,9 +34,7 @@ class JsonFileTest {
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();
             recording.start();
-            try (DirectoryLock lock = DirectoryLock.take(state, "test")) {
-                new JsonFile(lock.folder().resolve("peers.json")).write(new Content("b"));
-            }
+            new JsonFile(state.resolve("peers.json")).write(new Content("b"));
             recording.dump(events);
         }
 
