@@ -1125,7 +1125,7 @@ components:
           properties:
             peer: {$ref: "#/components/schemas/Id"}
             reason:
-              description: Such as `queue_full`, `too_large` or `groups_unsupported`.
+              description: Such as `queue_full`, `backlog_full`, `too_large` or `groups_unsupported`.
               type: string
             groups:
               description: Those that have lost messages since the previous event of this peer and reason.

@@ -14,7 +14,7 @@ public enum DropReason {
     UNREACHABLE("unreachable"),
     /** The peer responded to a {@code POST} with something other than success. */
     REFUSED("refused"),
-    /** It was larger than the limit of its lane. */
+    /** It was larger than this member or the peer allows. */
     TOO_LARGE("too_large"),
     /** The peer was paused, in either direction. */
     PAUSED("paused"),
@@ -22,6 +22,8 @@ public enum DropReason {
     UNKNOWN_PEER("unknown_peer"),
     /** The queue of received proposals was full, because Raft is slower than its clients. */
     PROPOSALS_FULL("proposals_full"),
+    /** It belongs to a group, and did not fit in the receiver's backlog, because that group's Raft is too slow. */
+    BACKLOG_FULL("backlog_full"),
     /** The peer was removed or the transport closed while the message waited. */
     CLOSED("closed"),
     /** Its {@code to} is not the member that received it. */

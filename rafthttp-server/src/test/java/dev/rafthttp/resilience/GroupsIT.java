@@ -11,6 +11,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Entry;
@@ -141,6 +142,13 @@ class GroupsIT {
         return Objects.requireNonNull(sender.status().peers().get(0).lanes().get(lane));
     }
 
+    private static long dropped(RaftTransport transport) {
+        return transport.status().peers().get(0).lanes().values().stream()
+                .flatMap(lane -> lane.dropped().values().stream())
+                .mapToLong(Long::longValue)
+                .sum();
+    }
+
     /** Between replicas whose IDs are no member's. */
     private static Message.Builder message(MessageType type) {
         return Message.newBuilder().setType(type).setFrom(101).setTo(102).setTerm(1);
@@ -212,33 +220,67 @@ class GroupsIT {
         }
 
         assertThat(b.of(2)).hasSize(1);
-        await().until(() -> a.drops.contains("2 queue_full"));
-        assertThat(a.drops).isSubsetOf("1 queue_full", "2 queue_full");
+        await().atMost(LIMIT).until(() -> a.drops.contains("2 backlog_full") || a.drops.contains("2 queue_full"));
+        assertThat(a.drops).isSubsetOf("1 queue_full", "2 queue_full", "2 backlog_full");
         if (chunked == HttpProxy.Chunked.PASSED) {
             // Before batches begin, dials fail.
             assertThat(a.unreachable).hasValue(0);
         }
 
         stall.complete(null);
-        long accepted = 2 * 32 - lane(Lane.MSGAPP).dropped().getOrDefault(DropReason.QUEUE_FULL, 0L);
-        await().atMost(LIMIT).until(() -> b.of(1).size() + b.of(2).size() == accepted);
+        await().atMost(LIMIT)
+                .until(() -> b.of(1).size() + b.of(2).size() + dropped(sender) + dropped(receiver) == 2 * 32);
         assertThat(b.of(2).stream().map(Message::getIndex).toList()).isSorted().doesNotHaveDuplicates();
         await().atMost(LIMIT)
                 .until(() -> lane(Lane.MSGAPP).delivered() == lane(Lane.MSGAPP).sent());
     }
 
     @Test
-    void shouldApplyBackpressureToTheStreamWhenTheBacklogsOfAllGroupsFillTheirMemory() throws IOException {
+    void shouldReadOnAndAccountForEveryMessageWhenStalledGroupsFillTheBacklog() throws IOException {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         LongStream.rangeClosed(1, 200).forEach(group -> b.stalled.put(group, stall));
-        connect(b, HttpProxy.Chunked.PASSED, options -> options.receiveBudget(new ReceiveBudget(8 << 20)));
+        connect();
 
-        sendRound(1, 200, app(0, MIB.substring(0, 30_000)));
+        for (int round = 0; round < 10; round++) {
+            sendRound(1, 200, app(round, MIB.substring(0, 30_000)));
+            sendRound(201, 201, app(round, MIB));
+            awaitInEach(201, 201, round + 1);
+            await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).queuedMessages() == 0);
+        }
 
-        await().atMost(LIMIT).until(() -> b.received.size() >= 60);
-        await().during(Duration.ofMillis(200)).until(() -> b.received.size() < 80);
+        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).delivered() == 2010 && a.drops.size() > 100);
+        assertThat(a.drops).allMatch(each -> each.endsWith(" backlog_full"));
+        assertThat(a.unreachable).hasValue(0);
         stall.complete(null);
-        awaitInEach(1, 200, 1);
+        await().atMost(LIMIT)
+                .until(() -> b.received.values().stream().mapToLong(Queue::size).sum() + dropped(receiver) == 2010);
+    }
+
+    @Test
+    void shouldCountNothingAsInDoubtWhenAStreamEndsWhileAGroupHasABacklog() throws IOException {
+        CompletableFuture<Void> stall = new CompletableFuture<>();
+        b.stalled.put(1L, stall);
+        connect();
+        LongStream.range(0, 5).forEach(index -> sendRound(1, 1, app(index, ByteString.EMPTY)));
+        sendRound(2, 2, app(0, ByteString.EMPTY));
+        awaitInEach(2, 2, 1);
+        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).underWay() == 0);
+
+        proxy.close();
+        await().atMost(LIMIT).until(() -> !lane(Lane.MSGAPP).attached());
+        stall.complete(null);
+
+        assertThat(lane(Lane.MSGAPP).inDoubt()).isZero();
+        awaitInEach(1, 1, 5);
+    }
+
+    @Test
+    void shouldDeliverTenThousandVotesThatAreSentAtOnce() throws IOException {
+        connect();
+
+        sendRound(1, 10_000, message(MessageType.MsgVote).build());
+
+        awaitInEach(1, 10_000, 1);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.ApiSettings;
@@ -93,7 +94,7 @@ public final class Sidecar implements Service {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
         HeapLimits limits = options.transport().limits();
-        inbox = new NodeInbox(limits.queueBytes());
+        inbox = new NodeInbox(limits.queueBytes(), this::backlogFull);
         folders = new Folders("the sidecar of member " + options.member());
         safety = new SafetyWatch(options.experiment(), log);
         tap = new Tap(safety::saw);
@@ -168,6 +169,10 @@ public final class Sidecar implements Service {
                 around.apply(new ReaderLimit(
                         ApiSettings.MAX_READERS, handler, Tap.PATH, EventsApi.PATH)),
                 ApiSettings.MAX_CONNECTIONS);
+    }
+
+    private void backlogFull(Envelope received) {
+        transport.streams().backlogFull(received);
     }
 
     private void later(Runnable task, long delayMillis) {

@@ -30,6 +30,7 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -186,13 +187,18 @@ class SidecarGroupsIT extends SidecarFixture {
                 append.toBuilder()
                         .setContext(ByteString.copyFrom(new byte[1 << 20]))
                         .build());
-        while (json(post(large)).get("dropped").getAsInt() == 0) {
-            // The node of b does not read, so this fills all that the group may have on its way.
+        // The node of b does not read, so this fills the group's share of its inbox.
+        for (long sent = 1; !firstPeerOf(nodeB).toString().contains("backlog_full"); sent++) {
+            post(large);
+            long expected = sent;
+            await().atMost(PATIENCE)
+                    .pollInterval(Duration.ofMillis(5))
+                    .until(() -> firstPeerOf(nodeB).get("received").getAsLong() == expected);
         }
 
         JsonObject event = nextEvent(events, "groups-dropped");
         assertThat(event.get("peer").getAsString()).isEqualTo("b");
-        assertThat(event.get("reason").getAsString()).isEqualTo("queue_full");
+        assertThat(event.get("reason").getAsString()).isEqualTo("backlog_full");
         assertThat(event.getAsJsonArray("groups"))
                 .extracting(JsonElement::getAsString)
                 .containsExactly("7");

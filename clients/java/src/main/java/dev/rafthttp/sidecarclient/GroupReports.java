@@ -5,6 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,8 +60,17 @@ final class GroupReports {
         coalesce(new Drop(peer, group, reason), node -> node.reportDropped(peer, group, reason));
     }
 
-    void unreachable(MemberId peer) {
-        coalesce(peer, node -> node.reportUnreachable(peer));
+    /** The client itself has dropped a message. */
+    void dropped(Envelope envelope, DropReason reason) {
+        MemberId peer = envelope.peer();
+        if (envelope.group() == Envelope.NO_GROUP || reason == DropReason.UNREACHABLE) {
+            coalesce(peer, node -> node.reportUnreachable(peer));
+        } else {
+            dropped(peer, envelope.group(), reason);
+        }
+        if (envelope.message().getType() == MessageType.MsgSnap) {
+            snapshotEnded(peer, envelope.group(), envelope.message().getTo(), SnapshotStatus.FAILURE);
+        }
     }
 
     private void coalesce(Object subject, Consumer<RaftCallback> report) {

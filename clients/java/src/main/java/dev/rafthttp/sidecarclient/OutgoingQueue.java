@@ -1,97 +1,58 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.peer.GroupQueue;
-import dev.rafthttp.raftpb.Message;
-import java.util.ArrayDeque;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.support.FairQueue;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Queue;
+import java.util.Objects;
 
-/**
- * Messages that wait to be written to one connection, bounded in number and in bytes. Those of groups have a queue for each group. Any thread offers; one thread takes. Guarded by
- * its own lock.
- */
+/** Messages that wait to be written to one connection. Any thread offers; one thread takes. Guarded by its own lock. */
 final class OutgoingQueue {
-    /** As many as in the sidecar's own queues: far more than Raft has under way to its peers. */
+    /** For one peer, group and class: far more than Raft has under way. */
     static final int MAX_MESSAGES = 4096;
 
     static final long MAX_BYTES = 64L << 20;
 
-    private final ArrayDeque<Message> waiting = new ArrayDeque<>();
-    private final GroupQueue groups = new GroupQueue(MAX_MESSAGES, MAX_BYTES);
-    private long bytes;
+    private final FairQueue queue = new FairQueue(MAX_MESSAGES, MAX_BYTES, System::nanoTime);
     private boolean closed;
 
-    /** What happens to a message. */
-    enum Fate {
-        TAKEN,
-        FULL,
-        CLOSED
-    }
-
-    /** Adds a message, if there is capacity. A message above the bound in bytes is accepted if no other message waits. */
-    synchronized Fate offer(Message message) {
+    /**
+     * Adds a message.
+     *
+     * @param dropped gets the messages that do not fit, which may include this one
+     * @return false if the queue is closed
+     */
+    synchronized boolean offer(Envelope envelope, Collection<Envelope> dropped) {
         if (closed) {
-            return Fate.CLOSED;
+            return false;
         }
-        int size = message.getSerializedSize();
-        if (!waiting.isEmpty() && (waiting.size() >= MAX_MESSAGES || bytes + size > MAX_BYTES)) {
-            return Fate.FULL;
-        }
-        waiting.add(message);
-        bytes += size;
-        notifyAll();
-        return Fate.TAKEN;
-    }
-
-    /** Adds a message of a group, if that group has capacity. */
-    synchronized Fate offer(Envelope envelope) {
-        if (closed) {
-            return Fate.CLOSED;
-        }
-        if (!groups.offer(envelope)) {
-            return Fate.FULL;
+        if (!queue.offer(envelope, dropped)) {
+            dropped.add(envelope);
         }
         notifyAll();
-        return Fate.TAKEN;
+        return true;
     }
 
-    /** Waits for messages of either kind. Returns false once the queue is closed. */
-    synchronized boolean await() throws InterruptedException {
-        while (!closed && waiting.isEmpty() && groups.messages() == 0) {
+    /** Waits for messages, and takes about so many bytes of them. Returns none once the queue is closed. */
+    synchronized List<Envelope> take(int bytes) throws InterruptedException {
+        while (!closed && queue.messages() == 0) {
             wait();
         }
-        return !closed;
-    }
-
-    /** Takes up to some bytes of the messages of groups, which take turns. */
-    Queue<Envelope> takeOfGroups(int budget) {
-        Queue<Envelope> some = new ArrayDeque<>();
-        groups.poll(some, Integer.MAX_VALUE, budget);
-        return some;
-    }
-
-    /** Takes up to some bytes of the messages of no group, oldest first. */
-    synchronized List<Message> take(int budget) {
-        List<Message> some = new ArrayList<>();
-        for (int left = budget; left > 0 && !waiting.isEmpty(); ) {
-            Message message = waiting.remove();
-            int size = message.getSerializedSize();
-            bytes -= size;
-            left -= size + Long.BYTES;
-            some.add(message);
+        List<Envelope> some = new ArrayList<>();
+        for (long left = bytes; left > 0 && queue.messages() > 0; ) {
+            Envelope next = Objects.requireNonNull(queue.poll());
+            left -= next.message().getSerializedSize() + NodeFrames.overhead(next.group());
+            some.add(next);
         }
         return some;
     }
 
     /** Takes no further messages, and drops those that wait; returns their number. */
     synchronized int close() {
-        int forgotten = waiting.size() + groups.drain().size();
-        waiting.clear();
-        bytes = 0;
         closed = true;
         notifyAll();
-        return forgotten;
+        return queue.drain().size();
     }
 }

@@ -58,7 +58,6 @@ public final class SidecarClient implements AutoCloseable {
         SidecarHttp http = new SidecarHttp(builder.address, builder.token, builder.trusted);
         sidecar = new OwnSidecar(http, builder.member, builder.cluster);
         GroupReports reports = new GroupReports(builder.callback, groupThread);
-        GroupInbox groups = new GroupInbox(builder.callback, groupThread, OutgoingQueue.MAX_BYTES);
         sender = new SidecarSender(sidecar, reports);
         snapshots = new SidecarSnapshots(http, reports);
         events = new SidecarEvents(sidecar, reports, builder.callback, builder.progress, builder.draining);
@@ -70,7 +69,7 @@ public final class SidecarClient implements AutoCloseable {
         };
         requests = List.of(
                 new LongRequest("events of " + http, events, refused),
-                new LongRequest("messages from " + http, new SidecarReader(sidecar, builder.callback, groups), refused),
+                new LongRequest("messages from " + http, new SidecarReader(sidecar, builder.callback, groupThread), refused),
                 new LongRequest("messages to " + http, sender, refused));
     }
 

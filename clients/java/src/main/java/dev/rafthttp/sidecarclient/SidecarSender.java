@@ -2,12 +2,13 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
 import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -45,32 +46,27 @@ final class SidecarSender implements LongRequest.Attempt {
 
     /** Sends a message. Drops and reports it if there is no connection, or too many messages wait. Any thread. */
     void send(Envelope envelope) {
-        GroupReports.Sent snapshot =
-                envelope.message().getType() == MessageType.MsgSnap ? reports.sending(envelope, false) : null;
-        OutgoingQueue.Fate fate =
-                envelope.group() == Envelope.NO_GROUP ? queue.offer(envelope.message()) : queue.offer(envelope);
-        count(fate);
-        if (fate == OutgoingQueue.Fate.FULL && envelope.group() != Envelope.NO_GROUP) {
-            reports.dropped(envelope.peer(), envelope.group(), DropReason.QUEUE_FULL);
-        } else if (fate != OutgoingQueue.Fate.TAKEN) {
-            reports.unreachable(envelope.peer());
+        if (envelope.message().getType() == MessageType.MsgSnap) {
+            reports.sending(envelope, false);
         }
-        if (snapshot != null && fate != OutgoingQueue.Fate.TAKEN) {
-            snapshot.ended(SnapshotStatus.FAILURE);
+        List<Envelope> lost = new ArrayList<>();
+        if (!queue.offer(envelope, lost)) {
+            dropped.increment();
+            reports.dropped(envelope, DropReason.UNREACHABLE);
         }
+        lost.forEach(this::queueFull);
     }
 
-    private void count(OutgoingQueue.Fate fate) {
-        if (fate == OutgoingQueue.Fate.TAKEN) {
-            return;
-        }
+    private void queueFull(Envelope envelope) {
         dropped.increment();
-        if (fate == OutgoingQueue.Fate.FULL && isFull.compareAndSet(false, true)) {
+        reports.dropped(envelope, DropReason.QUEUE_FULL);
+        if (isFull.compareAndSet(false, true)) {
             LOG.warn(
-                    "the sidecar at {} does not take messages as fast as they are sent: more than {} wait, or {} bytes; dropping",
+                    "dropping messages: the sidecar at {} does not read them as fast as they are sent; the queue holds"
+                            + " {} bytes, and {} messages for one peer and group",
                     sidecar,
-                    OutgoingQueue.MAX_MESSAGES,
-                    OutgoingQueue.MAX_BYTES);
+                    OutgoingQueue.MAX_BYTES,
+                    OutgoingQueue.MAX_MESSAGES);
         }
     }
 
@@ -100,9 +96,8 @@ final class SidecarSender implements LongRequest.Attempt {
 
     private static void write(OutgoingQueue from, SidecarPost post) throws IOException, InterruptedException {
         NodeFrameEncoder batch = new NodeFrameEncoder();
-        while (from.await()) {
-            from.take(BATCH_BYTES).forEach(batch::add);
-            from.takeOfGroups(BATCH_BYTES).forEach(batch::add);
+        for (List<Envelope> some = from.take(BATCH_BYTES); !some.isEmpty(); some = from.take(BATCH_BYTES)) {
+            some.forEach(batch::add);
             for (@Nullable ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
                 post.write(piece);
             }

@@ -7,8 +7,8 @@ import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchSender;
 import dev.rafthttp.internal.peer.Extensions;
-import dev.rafthttp.internal.peer.GroupWindow;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.LogText;
@@ -17,8 +17,8 @@ import dev.rafthttp.spi.StreamType;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -30,7 +30,6 @@ import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.BufferUtil;
-import org.jspecify.annotations.Nullable;
 
 /** Posts the batches of one stream. Any thread. */
 final class HttpBatches implements BatchSender.Transport {
@@ -44,7 +43,6 @@ final class HttpBatches implements BatchSender.Transport {
     private final URI url;
     private final Extensions offer;
     private final String id = UUID.randomUUID().toString();
-    private volatile boolean hasGroups;
 
     HttpBatches(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url, Extensions offer) {
         this.offer = offer;
@@ -58,7 +56,7 @@ final class HttpBatches implements BatchSender.Transport {
     @Override
     public Cancellable post(Batch batch, BatchSender.Outcome outcome) {
         ResponseText text = new ResponseText();
-        ByteArrayOutputStream window = new ByteArrayOutputStream(0);
+        ByteArrayOutputStream groups = new ByteArrayOutputStream(0);
         AbortableRequest request = new AbortableRequest(http.newRequest(url)
                 .tag(peer.id())
                 .method(HttpMethod.POST)
@@ -87,11 +85,11 @@ final class HttpBatches implements BatchSender.Transport {
                 .onResponseContent((response, content) -> {
                     if (!isAccepted(response)) {
                         text.add(content);
-                    } else if (window.size() <= GroupWindow.MAX_BYTES) {
-                        window.writeBytes(BufferUtil.toArray(content));
+                    } else if (groups.size() <= Acknowledgement.MAX_DROPPED_GROUPS * Long.BYTES) {
+                        groups.writeBytes(BufferUtil.toArray(content));
                     }
                 }));
-        request.send(result -> ended(batch, result, text, ByteBuffer.wrap(window.toByteArray()), outcome));
+        request.send(result -> ended(batch, result, text, ByteBuffer.wrap(groups.toByteArray()), outcome));
         return () -> request.abort(new PeerUnreachableException("the stream has been closed"));
     }
 
@@ -107,12 +105,11 @@ final class HttpBatches implements BatchSender.Transport {
         if (result.isSucceeded() && isAccepted(response)) {
             if (batch.position() == Batch.Position.FIRST) {
                 ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
-                Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
-                hasGroups = agreed.hasGroups();
-                outcome.negotiated(agreed);
+                peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
+                outcome.negotiated(offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token)));
             }
             try {
-                accepted(response, hasGroups ? GroupWindow.decode(body, Set.of()) : null, outcome);
+                accepted(response, Acknowledgement.decodeGroups(body), outcome);
             } catch (PeerUnreachableException impossible) {
                 outcome.refused(impossible);
             }
@@ -127,7 +124,7 @@ final class HttpBatches implements BatchSender.Transport {
         }
     }
 
-    private void accepted(Response response, @Nullable GroupWindow window, BatchSender.Outcome outcome) {
+    private void accepted(Response response, List<Long> groups, BatchSender.Outcome outcome) {
         String header = response.getHeaders().get(Protocol.ACK);
         Matcher ack = ACK.matcher(String.valueOf(header));
         if (ack.matches()) {
@@ -136,7 +133,7 @@ final class HttpBatches implements BatchSender.Transport {
                             Long.parseLong(ack.group(1)),
                             Long.parseLong(ack.group(2)),
                             Long.parseLong(ack.group(3)),
-                            window),
+                            groups),
                     response.getStatus() != HttpStatus.ACCEPTED_202));
         } else {
             outcome.refused(new PeerUnreachableException("peer " + peer.id() + " at " + url + " responds with "

@@ -179,8 +179,11 @@ public class PeerManager implements RaftTransport {
 
     @Override
     public void send(Envelope envelope) {
-        if (enqueue(envelope)) {
-            flush(envelope);
+        PeerConnections to = peers.find(envelope.peer().value());
+        if (to == null) {
+            droppedForUnknown(envelope);
+        } else {
+            to.peer().send(envelope);
         }
     }
 
@@ -202,44 +205,21 @@ public class PeerManager implements RaftTransport {
 
     @Override
     public void sendAll(List<Envelope> envelopes) {
-        PeerTable table = peers;
         try {
-            for (Envelope envelope : envelopes) {
-                PeerConnections to = table.find(envelope.peer().value());
-                if (to == null) {
-                    droppedForUnknown(envelope);
-                } else {
-                    to.peer().enqueue(envelope);
-                }
-            }
+            envelopes.forEach(this::enqueue);
         } finally {
-            for (Envelope envelope : envelopes) {
-                PeerConnections to =
-                        envelope == null ? null : table.find(envelope.peer().value());
-                if (to != null) {
-                    to.peer().flush(envelope);
-                }
-            }
+            // Only the first flush of a lane has anything to do.
+            envelopes.forEach(this::flush);
         }
-    }
-
-    /** Sends a message; false if it has been dropped at once. */
-    boolean offer(Message message) {
-        PeerConnections to = peers.find(message.getTo());
-        if (to != null) {
-            return to.peer().send(message);
-        }
-        droppedForUnknown(message);
-        return false;
     }
 
     /** Sends a message, or lets it wait for space in its queue; the stage says when it was queued or dropped. */
-    CompletionStage<Void> sendWithBackpressure(Message message) {
-        PeerConnections to = peers.find(message.getTo());
+    CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
+        PeerConnections to = peers.find(envelope.peer().value());
         if (to != null) {
-            return to.peer().sendWithBackpressure(message);
+            return to.peer().sendWithBackpressure(envelope);
         }
-        droppedForUnknown(message);
+        droppedForUnknown(envelope);
         return RaftCallback.TAKEN;
     }
 
@@ -266,13 +246,6 @@ public class PeerManager implements RaftTransport {
     @Override
     public long snapshotRate() {
         return snapshotScheduler.rate();
-    }
-
-    /** Counts and reports a message to a member that is not a peer. */
-    private void droppedForUnknown(Message message) {
-        if (message.getTo() != 0) {
-            droppedForUnknown(new Envelope(new MemberId(message.getTo()), Envelope.NO_GROUP, message));
-        }
     }
 
     private void droppedForUnknown(Envelope envelope) {

@@ -5,7 +5,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
@@ -23,11 +22,6 @@ final class PeerStreams implements StreamControl {
     }
 
     @Override
-    public boolean offer(Message message) {
-        return peers.offer(message);
-    }
-
-    @Override
     public boolean enqueue(Envelope envelope) {
         return peers.enqueue(envelope);
     }
@@ -38,8 +32,16 @@ final class PeerStreams implements StreamControl {
     }
 
     @Override
-    public CompletionStage<Void> sendWithBackpressure(Message message) {
-        return peers.sendWithBackpressure(message);
+    public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
+        return peers.sendWithBackpressure(envelope);
+    }
+
+    @Override
+    public void backlogFull(Envelope received) {
+        PeerConnections from = peers.connections(received.peer());
+        if (from != null) {
+            from.peer().backlogFull(received);
+        }
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.DialledStream;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -96,6 +97,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 .path(Protocol.pullPath(type, environment.config().memberId()))
                 .headers(headers)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString()))
+                .headers(fields -> peer.ownLimits().writeTo(fields::put, Extensions.NONE))
                 // The receiver limits silence, and only while it is ready to read.
                 .idleTimeout(0, TimeUnit.MILLISECONDS)
                 .onResponseHeaders(this::onHeaders)

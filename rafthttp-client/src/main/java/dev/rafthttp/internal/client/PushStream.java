@@ -10,6 +10,7 @@ import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.OutboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -177,6 +178,7 @@ final class PushStream implements DialledStream, StreamSink {
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());
         Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
+        peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
         OutboundStream stream = peer.attach(type, this, agreed);
         attached = stream;
         acknowledgements = new AcknowledgementReader(agreed, stream::acknowledged);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.TestMessages;
@@ -47,8 +48,8 @@ class PeerAwayIT {
                     false);
             peer.start();
             for (long second = 0; second < 3_600; second += STEP.toSeconds()) {
-                peer.peer().send(TestMessages.heartbeat(second));
-                peer.peer().send(TestMessages.app(second));
+                peer.peer().send(Envelope.of(TestMessages.heartbeat(second)));
+                peer.peer().send(Envelope.of(TestMessages.app(second)));
                 fixture.scheduler.advance(STEP);
                 fixture.executor.runAll();
                 await().pollDelay(Duration.ZERO)

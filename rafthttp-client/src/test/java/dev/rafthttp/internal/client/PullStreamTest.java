@@ -85,6 +85,7 @@ class PullStreamTest {
         peer.awaitResponse(Lane.MSGAPP);
         peer.awaitResponse(Lane.MESSAGE);
 
+        int maxMessageBytes = manager.registry().all().get(0).ownLimits().maxMessageBytes();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             assertThat(peer.requests(request))
                     .singleElement()
@@ -97,6 +98,7 @@ class PullStreamTest {
                                     "X-Etcd-Cluster-ID: c1",
                                     "X-Rafthttp-Instance: (a UUID)",
                                     "X-PeerURLs: http://10.0.0.1:2380,http://10.0.0.2:2380",
+                                    "X-Rafthttp-Max-Message-Bytes: " + maxMessageBytes,
                                     "X-Raft-To: b2"));
         }
     }

@@ -48,19 +48,15 @@ public final class GroupEncoder {
         this.maxSlots = Math.min(maxSlots, GroupFrames.MAX_SLOTS);
     }
 
-    /**
-     * Appends a message of a group, or notes it for the next {@link #flush}.
-     *
-     * @return the size of its ordinary frame; 0 if it repeats the group's last heartbeat or response
-     */
-    public long encode(long group, Message message, FrameBuffer out) {
+    /** Appends a message of a group, or notes it for the next {@link #flush} if it repeats the last heartbeat. */
+    public void encode(long group, Message message, FrameBuffer out) {
         Slot slot = byGroup.get(group);
         if (slot == null) {
             slot = bind(group, out);
         } else if (GroupFrames.isHeartbeat(message.getType()) && message.equals(slot.kept)) {
             slot.repeats++;
             repeated.set(slot.number);
-            return 0;
+            return;
         } else if (slot.repeats > 0) {
             flush(out);
         }
@@ -70,13 +66,11 @@ public final class GroupEncoder {
         }
         out.putByte(keeps ? GroupFrames.KEEP : GroupFrames.SELECT);
         out.putVarint(slot.number);
-        long before = out.size();
         if (frames instanceof MsgAppV2Encoder compact) {
             compact.encode(message, slot.appends, out);
         } else {
             frames.encode(message, out);
         }
-        return out.size() - before;
     }
 
     private Slot bind(long group, FrameBuffer out) {

@@ -28,19 +28,7 @@ public final class GroupFrames {
     /** The largest message that a slot remembers. */
     static final int MAX_KEPT_BYTES = 128;
 
-    private static final int MESSAGE_COST = 128;
-    private static final int REPEAT_COST = 32;
-
     private GroupFrames() {}
-
-    /**
-     * What a message counts in flow control: about the memory that it takes at the receiver.
-     *
-     * @param frameBytes the size of its ordinary frame; 0 if it is repeated
-     */
-    public static long cost(long frameBytes) {
-        return frameBytes == 0 ? REPEAT_COST : frameBytes + MESSAGE_COST;
-    }
 
     /** Whether a type is that of a heartbeat or its response. */
     public static boolean isHeartbeat(MessageType type) {

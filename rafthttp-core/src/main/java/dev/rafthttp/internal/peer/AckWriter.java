@@ -36,6 +36,7 @@ public final class AckWriter {
     private final Output output;
     private final StreamReceiver receiver;
     private final boolean isFull;
+    private final boolean hasGroups;
     private final Clock clock;
     private final long flowingNanos;
     private final long idleNanos;
@@ -55,7 +56,6 @@ public final class AckWriter {
     private long writtenNanos;
     private long writtenDelivered;
     private long ackedHeartbeats;
-    private @Nullable GroupWindow writtenWindow;
 
     AckWriter(
             Output output,
@@ -68,6 +68,7 @@ public final class AckWriter {
         this.output = output;
         this.receiver = receiver;
         this.isFull = isFull;
+        this.hasGroups = extensions.hasGroups();
         this.clock = clock;
 
         this.flowingNanos = config.ackInterval().toNanos() - Peer.tickNanos(config);
@@ -88,15 +89,15 @@ public final class AckWriter {
         });
     }
 
-    /** A link heartbeat has been read, or the window of groups has changed. Both are acknowledged at once. */
+    /** A link heartbeat has been read, which is acknowledged at once. */
     void signal() {
         flusher.signal();
     }
 
     /** Writes an acknowledgement if the next tick would be too late for it. Called in the mailbox. */
     void tick(long nowNanos) {
-        if (nowNanos - writtenNanos
-                >= (receiver.delivered() - writtenDelivered >= flowingMessages ? flowingNanos : idleNanos)) {
+        long interval = receiver.delivered() - writtenDelivered >= flowingMessages ? flowingNanos : idleNanos;
+        if (nowNanos - writtenNanos >= interval || receiver.hasDroppedGroups()) {
             timerDue = true;
             flusher.signal();
         }
@@ -132,22 +133,11 @@ public final class AckWriter {
     private boolean isDue() {
         return timerDue
                 || receiver.linkHeartbeats() != ackedHeartbeats
-                || (complete != null && hasNews())
-                || hasWindowChanged();
-    }
-
-    @SuppressWarnings("ReferenceEquality") // a change makes a new set
-    private boolean hasWindowChanged() {
-        GroupWindow now = receiver.window();
-        return now != null
-                && (writtenWindow == null
-                        || now.paused() != writtenWindow.paused()
-                        || receiver.isWindowDue(writtenWindow.read())
-                        || (complete != null && now.read() != writtenWindow.read()));
+                || (complete != null && hasNews());
     }
 
     private boolean hasNews() {
-        return receiver.delivered() != writtenDelivered;
+        return receiver.delivered() != writtenDelivered || receiver.hasDroppedGroups();
     }
 
     private void write() {
@@ -163,27 +153,25 @@ public final class AckWriter {
                 acks.putLong(delivered);
             }
         }
-        timerDue = false;
+        // A full list of groups is continued at once.
+        timerDue = now.droppedGroups().size() == Acknowledgement.MAX_DROPPED_GROUPS;
         ackedHeartbeats = heartbeats;
         writtenDelivered = delivered;
         writtenNanos = clock.nanoTime();
         try {
-            output.write(withWindow(acks.flip(), now.groups()), completion);
+            output.write(hasGroups ? withGroups(acks.flip(), now) : acks.flip(), completion);
         } catch (RuntimeException | Error e) {
             // The container has ended the request itself, because of its connection.
             completion.failed(e);
         }
     }
 
-    private ByteBuffer withWindow(ByteBuffer counts, @Nullable GroupWindow window) {
-        if (window == null) {
-            return counts;
-        }
-        ByteBuffer tail = window.encode(writtenWindow);
-        writtenWindow = window;
-        return ByteBuffer.allocate(counts.remaining() + tail.remaining())
+    private static ByteBuffer withGroups(ByteBuffer counts, Acknowledgement ack) {
+        ByteBuffer groups = ack.encodeGroups();
+        return ByteBuffer.allocate(counts.remaining() + Integer.BYTES + groups.remaining())
                 .put(counts)
-                .put(tail)
+                .putInt(ack.droppedGroups().size())
+                .put(groups)
                 .flip();
     }
 

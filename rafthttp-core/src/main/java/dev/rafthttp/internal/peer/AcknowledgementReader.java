@@ -2,7 +2,6 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.PeerUnreachableException;
 import java.nio.ByteBuffer;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /** Reads the return path of a push stream, in pieces of any size. Used by the reading thread only. */
@@ -10,17 +9,15 @@ public final class AcknowledgementReader {
     private final Extensions extensions;
     private final Consumer<Acknowledgement> acknowledged;
 
-    /** The size of an acknowledgement that lists no paused groups. */
+    /** The size of an acknowledgement that lists no groups. */
     private final int headerBytes;
 
     private ByteBuffer partial;
-    private Set<Long> paused = Set.of();
 
     public AcknowledgementReader(Extensions extensions, Consumer<Acknowledgement> acknowledged) {
         this.extensions = extensions;
         this.acknowledged = acknowledged;
-        this.headerBytes = (extensions.hasFullAcks() ? 3 : 1) * Long.BYTES
-                + (extensions.hasGroups() ? GroupWindow.HEADER_BYTES : 0);
+        this.headerBytes = (extensions.hasFullAcks() ? 3 : 1) * Long.BYTES + (extensions.hasGroups() ? Integer.BYTES : 0);
         this.partial = ByteBuffer.allocate(headerBytes);
     }
 
@@ -41,7 +38,7 @@ public final class AcknowledgementReader {
 
     private boolean expectsTail() {
         int tail = extensions.hasGroups() && partial.position() == headerBytes
-                ? GroupWindow.tailBytes(partial.getInt(headerBytes - Integer.BYTES))
+                ? Acknowledgement.checkedCount(partial.getInt(headerBytes - Integer.BYTES)) * Long.BYTES
                 : 0;
         if (tail > 0) {
             partial = ByteBuffer.allocate(headerBytes + tail).put(partial.flip());
@@ -53,13 +50,10 @@ public final class AcknowledgementReader {
         if (!extensions.hasFullAcks()) {
             return new Acknowledgement(whole.getLong(), 0, 0);
         }
+        long delivered = whole.getLong();
+        long refused = whole.getLong();
+        long linkHeartbeats = whole.getLong();
         return new Acknowledgement(
-                whole.getLong(), whole.getLong(), whole.getLong(), extensions.hasGroups() ? window(whole) : null);
-    }
-
-    private GroupWindow window(ByteBuffer rest) {
-        GroupWindow window = GroupWindow.decode(rest, paused);
-        paused = window.paused();
-        return window;
+                delivered, refused, linkHeartbeats, Acknowledgement.decodeGroups(whole.position(headerBytes)));
     }
 }

@@ -63,18 +63,16 @@ public record Extensions(
     /**
      * What a reader picks.
      *
-     * @param takesGroups whether its callback does
      * @param offered whether the request names a token
      */
-    public static Extensions pick(
-            TransportConfig config, boolean hasTls, boolean takesGroups, Predicate<String> offered) {
+    public static Extensions pick(TransportConfig config, boolean hasTls, Predicate<String> offered) {
         Stream<String> acceptable = wantsChecksums(config, hasTls)
                 ? Stream.of(Protocol.CRC32C, Protocol.CRC32C_OPTIONAL)
                 : Stream.of(Protocol.CRC32C);
         return new Extensions(
                 offered.test(Protocol.FULL_ACKS),
                 allowsQuiet(config) && offered.test(Protocol.QUIET),
-                takesGroups && offered.test(Protocol.FULL_ACKS) && offered.test(Protocol.GROUPS),
+                config.groups() && offered.test(Protocol.FULL_ACKS) && offered.test(Protocol.GROUPS),
                 acceptable.filter(offered).findFirst(),
                 config.compression().filter(own -> offered.test(own.name())));
     }

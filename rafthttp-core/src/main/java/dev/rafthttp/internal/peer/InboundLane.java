@@ -1,10 +1,13 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.spi.StreamType;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +21,9 @@ final class InboundLane {
     private final PeerStats stats;
     private final Supplier<CompletionStage<Void>> readable;
     private final DeliveryPermit permit = new DeliveryPermit();
-    private final GroupBacklogs groups;
+
+    /** The groups whose drops the peer has yet to be told of. It outlives a stream. Guarded by its own lock. */
+    private final Set<Long> droppedGroups = new LinkedHashSet<>();
 
     /** Also read by the threads that check requests. */
     private volatile @Nullable StreamReceiver current;
@@ -26,19 +31,11 @@ final class InboundLane {
     private DialNumber lastDial = DialNumber.NONE;
     private @Nullable Throwable closeCause;
 
-    /**
-     * @param readable asked once per stream, for a stage that is completed when the stream may be read
-     * @param groups makes the backlogs, given what they call when the paused groups change
-     */
-    InboundLane(
-            StreamType type,
-            PeerStats stats,
-            Supplier<CompletionStage<Void>> readable,
-            Function<Runnable, GroupBacklogs> groups) {
+    /** @param readable asked once per stream, for a stage that is completed when the stream may be read */
+    InboundLane(StreamType type, PeerStats stats, Supplier<CompletionStage<Void>> readable) {
         this.type = type;
         this.stats = stats;
         this.readable = readable;
-        this.groups = groups.apply(this::acknowledge);
     }
 
     /** Any thread. */
@@ -51,15 +48,31 @@ final class InboundLane {
         return permit;
     }
 
-    /** Any thread. */
-    GroupBacklogs groups() {
-        return groups;
+    /** A group's backlog has dropped a message, which the next acknowledgement reports. Any thread. */
+    void groupDropped(long group) {
+        synchronized (droppedGroups) {
+            // Bounded, because the peer may not read its acknowledgements.
+            if (droppedGroups.size() < GroupFrames.MAX_SLOTS) {
+                droppedGroups.add(group);
+            }
+        }
     }
 
-    private void acknowledge() {
-        StreamReceiver receiver = open();
-        if (receiver != null) {
-            receiver.acknowledge();
+    /** Any thread. */
+    boolean hasDroppedGroups() {
+        synchronized (droppedGroups) {
+            return !droppedGroups.isEmpty();
+        }
+    }
+
+    /** Removes as many of the groups to report as one acknowledgement can list. Any thread. */
+    List<Long> takeDroppedGroups() {
+        synchronized (droppedGroups) {
+            List<Long> groups = droppedGroups.stream()
+                    .limit(Acknowledgement.MAX_DROPPED_GROUPS)
+                    .toList();
+            groups.forEach(droppedGroups::remove);
+            return groups;
         }
     }
 
@@ -129,11 +142,9 @@ final class InboundLane {
     void close(Throwable cause) {
         closeCause = cause;
         closeStream(cause);
-        groups.close();
     }
 
     void tick(long nowNanos, boolean mayCut) {
-        groups.lookForSpace();
         StreamReceiver receiver = open();
         if (receiver != null) {
             receiver.tick(nowNanos, mayCut);

@@ -15,116 +15,155 @@ import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.support.FairQueue;
+import dev.rafthttp.support.GroupDispatcher;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives Raft the messages of one peer. It counts them, refuses those that break a rule, puts proposals into a queue of
- * their own, and drops everything while the peer is paused. Any thread.
+ * Gives Raft the messages of one peer. It rejects those that break a rule, and drops everything while the peer is
+ * paused. Any thread.
+ *
+ * <p>Raft's backpressure normally holds the stream or post that brought the message. Two kinds of messages wait in a
+ * bounded backlog instead, so that the stream is read on. One is the messages of groups. The other is proposals, as in
+ * etcd's {@code propc}: Raft takes none while there is no leader, and the votes that elect one must not wait for them.
  */
-final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
-    private static final String NO_STAGE = "process returned null: expected TAKEN or a stage";
-
+final class Inbox {
     private final RaftCallback callback;
     private final MemberId peer;
     private final PeerStats stats;
     private final MessageRules rules;
-    private final ProposalQueue proposals;
+    private final GroupDispatcher dispatcher;
+    private final Consumer<Envelope> backlogFull;
     private volatile boolean paused;
     private volatile boolean closed;
 
-    /**
-     * @param callback the Raft node
-     * @param executor continues with the next proposals after Raft has taken one that it held
-     */
-    public Inbox(MemberId peer, TransportConfig config, RaftCallback callback, Executor executor, PeerStats stats) {
-        this.callback = callback;
+    /** @param backlogFull gets each message of a group that does not fit in the backlog */
+    Inbox(MemberId peer, PeerEnvironment environment, PeerStats stats, Consumer<Envelope> backlogFull) {
+        TransportConfig config = environment.config();
+        this.callback = environment.callback();
         this.peer = peer;
         this.stats = stats;
         this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
-        this.proposals = new ProposalQueue(config.queueMessages(), config.queueBytes(), executor, this);
+        this.backlogFull = backlogFull;
+        FairQueue backlog =
+                new FairQueue(config.queueMessages(), config.queueBytes(), environment.scheduler()::nanoTime);
+        this.dispatcher = new GroupDispatcher(backlog, environment.executor(), new Backlogged());
+    }
+
+    MemberId peer() {
+        return peer;
     }
 
     /**
      * Takes a message that came on a stream, on the thread that reads it.
      *
-     * @return {@link RaftCallback#TAKEN} if Raft or the queue of proposals has taken the message. Otherwise a stage
-     *     that is completed when Raft has taken it or failed to take it, and completed exceptionally if the failure was
-     *     an Error. Null if the message has been dropped and counted
+     * @return a stage that is complete when the stream may be read on, and that fails if Raft failed with an Error.
+     *     Null if the message has been rejected and counted
      */
-    @Override
-    public @Nullable CompletionStage<Void> take(Lane lane, Message m) {
+    @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
         // The streams are closed later, in the mailbox. By then a successor of this peer may have delivered newer
         // messages.
-        if (closed || paused) {
-            stats.droppedReceived(lane, m, closed ? DropReason.CLOSED : DropReason.PAUSED);
+        DropReason rejected = closed ? DropReason.CLOSED : paused ? DropReason.PAUSED : check(lane, envelope);
+        if (rejected != null) {
+            dropped(lane, envelope, rejected);
             return null;
         }
-        DropReason refused = rules.checkReceived(m, peer, lane);
-        if (refused != null) {
-            stats.droppedReceived(lane, m, refused);
-            return null;
-        }
-        if (m.getType() != MessageType.MsgProp) {
-            return process(lane, m);
-        }
-        if (proposals.offer(m)) {
+        if (envelope.group() != Envelope.NO_GROUP) {
+            // The backlog can drop a message long after its acknowledgement, so it accounts for all its drops itself.
+            dispatcher.dispatch(envelope);
             return RaftCallback.TAKEN;
         }
-        // Raft is not told, because the peer can be reached.
-        stats.droppedReceived(lane, m, DropReason.PROPOSALS_FULL);
-        return null;
+        if (envelope.message().getType() == MessageType.MsgProp) {
+            return dispatcher.dispatch(envelope) ? RaftCallback.TAKEN : null;
+        }
+        return process(lane, envelope);
     }
 
-    /** Checks a message of a group that came on a stream. If false, it has been dropped and counted. */
-    boolean admits(Lane lane, Envelope envelope) {
-        DropReason refused = closed
-                ? DropReason.CLOSED
-                : paused ? DropReason.PAUSED : rules.checkInGroup(envelope.message(), peer, lane);
-        if (refused != null) {
-            stats.droppedReceived(lane, envelope.group(), envelope.message(), refused);
+    private @Nullable DropReason check(Lane lane, Envelope envelope) {
+        return envelope.group() == Envelope.NO_GROUP
+                ? rules.checkReceived(envelope.message(), peer, lane)
+                : rules.checkInGroup(envelope.message(), peer, lane);
+    }
+
+    private void dropped(Lane lane, Envelope envelope, DropReason reason) {
+        stats.droppedReceived(lane, envelope.group(), envelope.message(), reason);
+    }
+
+    private CompletionStage<Void> callRaft(Envelope envelope) throws Exception {
+        return Objects.requireNonNull(callback.process(envelope), "process returned null: expected TAKEN or a stage");
+    }
+
+    private CompletionStage<Void> process(Lane lane, Envelope envelope) {
+        MessageType type = envelope.message().getType();
+        CompletionStage<Void> taken;
+        try {
+            taken = callRaft(envelope);
+        } catch (Exception | Error e) {
+            return failed(lane, type, e);
         }
-        return refused == null;
+        return Stages.isDone(taken)
+                ? RaftCallback.TAKEN
+                : taken.exceptionallyCompose(failure -> failed(lane, type, Failures.cause(failure)));
     }
 
     /**
-     * Gives Raft a message of a group. A failure of Raft is logged and counted.
+     * Logs and counts that Raft has failed to take a message.
      *
-     * @throws Error if Raft threw it, which must end the stream
+     * @throws Error if that was the failure, which must end the stream
      */
-    CompletionStage<Void> process(Lane lane, Envelope envelope) {
-        Message m = envelope.message();
-        CompletionStage<Void> taken;
-        try {
-            taken = Objects.requireNonNull(callback.process(envelope), NO_STAGE);
-        } catch (Exception | Error e) {
-            return failed(lane, m, e);
+    private CompletionStage<Void> failed(Lane lane, MessageType type, Throwable failure) {
+        if (failure instanceof Error error) {
+            FatalErrors.report(error);
+            throw error;
         }
-        return Stages.isDone(taken)
-                ? taken
-                : taken.whenComplete((done, failure) -> {
-                    if (failure != null) {
-                        FatalErrors.report(Failures.cause(failure));
-                        stats.processFailed(lane, m.getType(), Failures.cause(failure));
-                    }
-                });
+        if (failure instanceof InterruptedException) {
+            Thread.currentThread().interrupt();
+        }
+        stats.processFailed(lane, type, failure);
+        return RaftCallback.TAKEN;
     }
 
-    /** As {@link #process(Lane, Envelope)}, for a message whose stream may be long gone. Does not throw. */
-    CompletionStage<Void> processLate(Lane lane, Envelope envelope) {
-        try {
-            return process(lane, envelope);
-        } catch (Error reported) {
-            stats.processFailed(lane, envelope.message().getType(), reported);
-            return RaftCallback.TAKEN;
+    /** Takes the messages that go through the backlog. No failure ends their stream, which others share. */
+    private final class Backlogged implements GroupDispatcher.Handler {
+        @Override
+        public CompletionStage<Void> process(Envelope envelope) {
+            Lane lane = laneOf(envelope);
+            MessageType type = envelope.message().getType();
+            CompletionStage<Void> taken;
+            try {
+                taken = Inbox.this.process(lane, envelope);
+            } catch (Error reported) {
+                taken = CompletableFuture.failedStage(reported);
+            }
+            return Stages.isDone(taken)
+                    ? taken
+                    : taken.exceptionallyCompose(reported -> {
+                        stats.processFailed(lane, type, Failures.cause(reported));
+                        return RaftCallback.TAKEN;
+                    });
         }
-    }
 
-    /** Drops a message of a group, because the peer has been closed. */
-    void dropped(Lane lane, Envelope envelope) {
-        stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.CLOSED);
+        @Override
+        public void dropped(Envelope envelope, DropReason reason) {
+            if (reason == DropReason.CLOSED) {
+                Inbox.this.dropped(laneOf(envelope), envelope, reason);
+            } else if (envelope.group() == Envelope.NO_GROUP) {
+                // Raft gets no report, because the peer can be reached.
+                Inbox.this.dropped(Lane.MESSAGE, envelope, DropReason.PROPOSALS_FULL);
+            } else {
+                backlogFull.accept(envelope);
+            }
+        }
+
+        private static Lane laneOf(Envelope envelope) {
+            return envelope.group() == Envelope.NO_GROUP
+                    ? Lane.MESSAGE
+                    : Lane.inGroup(envelope.message().getType());
+        }
     }
 
     /**
@@ -133,12 +172,12 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      * @return as {@link RaftCallback#process}
      * @throws Exception if Raft threw it, or if the peer is paused
      */
-    public CompletionStage<Void> takePost(Message m) throws Exception {
+    CompletionStage<Void> takePost(Message m) throws Exception {
         acceptPost(m);
         try {
-            CompletionStage<Void> taken = process(callback, m, peer);
+            CompletionStage<Void> taken = callRaft(new Envelope(peer, Envelope.NO_GROUP, m));
             return Stages.isDone(taken)
-                    ? taken
+                    ? RaftCallback.TAKEN
                     : taken.whenComplete((done, failure) -> {
                         if (failure != null) {
                             postFailed(m, Failures.cause(failure));
@@ -170,81 +209,27 @@ final class Inbox implements StreamReceiver.Taker, ProposalQueue.Recipient {
      *
      * @throws PeerUnreachableException if the peer is paused
      */
-    public void acceptPost(Message m) {
+    void acceptPost(Message m) {
         if (paused) {
-            stats.droppedReceived(Lane.PIPELINE, m, DropReason.PAUSED);
+            stats.droppedReceived(Lane.PIPELINE, Envelope.NO_GROUP, m, DropReason.PAUSED);
             throw new PeerUnreachableException("peer " + peer + " is paused");
         }
         stats.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
     }
 
-    @Override
-    public CompletionStage<Void> process(Message proposal) {
-        try {
-            return process(Lane.MESSAGE, proposal);
-        } catch (Error reported) {
-            // The stream that brought the proposal may be long gone.
-            stats.processFailed(Lane.MESSAGE, proposal.getType(), reported);
-            return RaftCallback.TAKEN;
-        }
-    }
-
-    @Override
-    public void dropped(Message proposal) {
-        stats.droppedReceived(Lane.MESSAGE, proposal, DropReason.CLOSED);
-    }
-
-    /**
-     * Gives Raft a message, and checks that Raft does not return null.
-     *
-     * @throws Exception if Raft threw it
-     */
-    public static CompletionStage<Void> process(RaftCallback raft, Message m, MemberId sender) throws Exception {
-        return Objects.requireNonNull(raft.process(new Envelope(sender, Envelope.NO_GROUP, m)), NO_STAGE);
-    }
-
-    private CompletionStage<Void> process(Lane lane, Message m) {
-        CompletionStage<Void> taken;
-        try {
-            taken = process(callback, m, peer);
-        } catch (Exception | Error e) {
-            return failed(lane, m, e);
-        }
-        return Stages.isDone(taken)
-                ? taken
-                : taken.exceptionallyCompose(failure -> failed(lane, m, Failures.cause(failure)));
-    }
-
-    /**
-     * Logs and counts that Raft has failed to take a message.
-     *
-     * @throws Error if that was the failure, which must end the stream
-     */
-    private CompletionStage<Void> failed(Lane lane, Message m, Throwable failure) {
-        if (failure instanceof Error error) {
-            FatalErrors.report(error);
-            throw error;
-        }
-        if (failure instanceof InterruptedException) {
-            Thread.currentThread().interrupt();
-        }
-        stats.processFailed(lane, m.getType(), failure);
-        return RaftCallback.TAKEN;
-    }
-
     /** Drops everything until {@code paused} is false again. */
-    public void setPaused(boolean paused) {
+    void setPaused(boolean paused) {
         this.paused = paused;
+    }
+
+    /** Drops the backlog, and whatever streams still bring. */
+    void close() {
+        closed = true;
+        dispatcher.close();
     }
 
     @Override
     public String toString() {
-        return "inbox of peer " + peer + ", " + proposals + (paused ? ", paused" : "");
-    }
-
-    /** Drops the proposals that wait for Raft, and whatever streams still bring. */
-    public void close() {
-        closed = true;
-        proposals.close();
+        return "inbox of peer " + peer + ", " + dispatcher + (paused ? ", paused" : "");
     }
 }

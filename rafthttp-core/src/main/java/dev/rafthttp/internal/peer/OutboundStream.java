@@ -1,8 +1,12 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
+import dev.rafthttp.internal.codec.GroupEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
@@ -15,7 +19,9 @@ import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +39,9 @@ public final class OutboundStream {
 
     /** In etcd's dialect, how many timeouts a write may take while the peer is heard on its own streams. */
     private static final int STALLED_TIMEOUTS = 12;
+
+    /** The most messages that one batch takes from the queue. Repeated heartbeats and drops would never fill it. */
+    private static final int BATCH_MESSAGES = 16_384;
 
     /** The stream's lane. Called in the mailbox, while the stream is attached. */
     interface Listener {
@@ -64,7 +73,13 @@ public final class OutboundStream {
 
     private final long timeoutNanos;
     /** Null if the stream carries no groups. */
-    private final @Nullable GroupWriter groups;
+    private final @Nullable GroupEncoder groups;
+
+    /** The MsgSnap of groups that the other end has not acknowledged, in order. */
+    private final Queue<UnreadSnapshot> snapshots = new ArrayDeque<>();
+
+    /** The largest message that the other end accepts. */
+    private final int peerMaxBytes;
 
     private final StreamCounters counters;
     private final BatchCounter sent;
@@ -77,6 +92,9 @@ public final class OutboundStream {
 
     /** When the last batch that the other end has responded to was posted; null on a stream that is not in batches. */
     private volatile @Nullable Long postedNanos;
+
+    /** @param number how many messages the stream had with this one */
+    private record UnreadSnapshot(Envelope envelope, long number) {}
 
     private enum State {
         NEW,
@@ -96,7 +114,6 @@ public final class OutboundStream {
     private int batchMessages;
     private int batchMsgApps;
     private long batchStartNanos;
-    private boolean areGroupsFirst;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
     /** Also true at first, because the reader takes the stream for open only when it has brought something. */
@@ -117,7 +134,7 @@ public final class OutboundStream {
             FrameEncoder encoder,
             boolean acknowledged,
             Extensions extensions,
-            GroupQueue grouped) {
+            StreamLimits limits) {
         this.listener = listener;
         this.mailbox = mailbox;
         this.type = type;
@@ -137,8 +154,8 @@ public final class OutboundStream {
         this.rideNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;
         this.counters = new StreamCounters(stats, type.lane(), acknowledged);
         this.sent = new BatchCounter(type.lane(), stats::sent);
-        this.groups =
-                extensions.hasGroups() ? new GroupWriter(grouped, encoder, stats, type.lane(), this::encoded) : null;
+        this.groups = extensions.hasGroups() ? new GroupEncoder(encoder, limits.groupSlots()) : null;
+        this.peerMaxBytes = limits.maxMessageBytes();
     }
 
     /** The stream is attached from now on. Its time limits begin now. */
@@ -170,14 +187,9 @@ public final class OutboundStream {
     /** Encodes the next batch: messages that are queued, and a link heartbeat if one is due. The caller releases the queue. */
     void fill(SendQueue queue) {
         try {
-            if (groups == null || !groups.hasQueued()) {
-                take(queue, true);
-            } else {
-                // Groups and the bulk of no group take turns at being first.
-                areGroupsFirst = !areGroupsFirst;
-                take(queue, !areGroupsFirst);
-                groups.fill(batch);
-                take(queue, true);
+            take(queue);
+            if (groups != null) {
+                groups.flush(batch);
             }
         } finally {
             // This includes a message whose encoding failed: it has left the queue, and is in doubt.
@@ -193,39 +205,44 @@ public final class OutboundStream {
         piece = batch.next();
     }
 
-    private void take(SendQueue queue, boolean mayTakeBulk) {
-        while (!batch.isFull()) {
-            Message message = queue.poll(mayTakeBulk);
-            if (message == null) {
+    private void take(SendQueue queue) {
+        for (int i = 0; i < BATCH_MESSAGES && !batch.isFull(); i++) {
+            Envelope next = queue.poll();
+            if (next == null) {
                 return;
             }
-            long before = batch.size();
-            count(message.getType());
-            try {
-                encoder.encode(message, batch);
-            } finally {
-                sent.add(message.getType(), batch.size() - before);
+            // Decided only now, because a message may have been queued before the stream was opened.
+            if (groups == null && next.group() != Envelope.NO_GROUP) {
+                stats.dropped(type.lane(), next.group(), next.message(), DropReason.GROUPS_UNSUPPORTED);
+            } else if (queue.polledWeight() > peerMaxBytes) {
+                stats.tooLarge(type.lane(), next, peerMaxBytes, true);
+            } else {
+                encode(next);
             }
         }
     }
 
-    private void encoded(MessageType messageType, long bytes) {
-        count(messageType);
-        sent.add(messageType, bytes);
-    }
-
-    private void count(MessageType messageType) {
+    private void encode(Envelope envelope) {
+        Message message = envelope.message();
         if (batchMessages++ == 0) {
             batchStartNanos = clock.nanoTime();
             hasSentSinceHeartbeat = true;
         }
-        if (messageType == MessageType.MsgApp) {
+        if (message.getType() == MessageType.MsgApp) {
             batchMsgApps++;
+        } else if (message.getType() == MessageType.MsgSnap) {
+            snapshots.add(new UnreadSnapshot(envelope, counters.sent() + batchMessages));
         }
-    }
-
-    boolean hasGroups() {
-        return groups != null;
+        long before = batch.size();
+        try {
+            if (envelope.group() == Envelope.NO_GROUP) {
+                encoder.encode(message, batch);
+            } else {
+                Objects.requireNonNull(groups).encode(envelope.group(), message, batch);
+            }
+        } finally {
+            sent.add(message.getType(), batch.size() - before);
+        }
     }
 
     void writePiece() {
@@ -288,6 +305,7 @@ public final class OutboundStream {
 
     /** Takes an acknowledgement of the other end. An impossible one closes the stream. */
     public void acknowledged(Acknowledgement ack) {
+        ack.droppedGroups().forEach(stats::droppedByPeer);
         if (newest.getAndSet(ack) == null) {
             post(this::takeAcknowledgement);
         }
@@ -307,8 +325,8 @@ public final class OutboundStream {
         try {
             Acknowledgement ack = Objects.requireNonNull(newest.getAndSet(null));
             roundTrip = counters.acknowledged(ack, lastProgressNanos);
-            if (groups != null && ack.groups() != null) {
-                groups.acknowledged(ack.groups());
+            while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.refused()) {
+                report(snapshots.remove(), SnapshotStatus.FINISH);
             }
         } catch (PeerUnreachableException impossible) {
             listener.ended(impossible);
@@ -334,10 +352,6 @@ public final class OutboundStream {
             String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
             listener.ended(new PeerUnreachableException(sign + " for " + silence / 1_000_000 + " ms"));
         } else if (heartbeatDue) {
-            listener.changed();
-        } else if (postedNanos != null && groups != null && groups.hasQueued() && !hasPiece()) {
-            // In batches only a response can tell that a group is resumed.
-            heartbeatDue = true;
             listener.changed();
         } else if (now - lastHeartbeatNanos >= (hasSentSinceHeartbeat ? heartbeatNanos : idleHeartbeatNanos)) {
             lastHeartbeatNanos = now;
@@ -396,9 +410,7 @@ public final class OutboundStream {
         if (!isFinished) {
             closeSink(cause);
         }
-        if (groups != null) {
-            groups.end();
-        }
+        snapshots.forEach(unread -> report(unread, SnapshotStatus.FAILURE));
         stats.unwritten(batchMsgApps);
         stats.inDoubt(type.lane(), counters.inDoubt());
         if (!isFinished) {
@@ -410,6 +422,10 @@ public final class OutboundStream {
             // Only after the listeners know it, because the reader asks for the next stream at once.
             sink.end();
         }
+    }
+
+    private void report(UnreadSnapshot snapshot, SnapshotStatus status) {
+        stats.reportSnapshot(snapshot.envelope.group(), snapshot.envelope.message(), status);
     }
 
     void closeSink(Throwable cause) {

@@ -27,7 +27,6 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.stats.FailureDetector;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
@@ -108,6 +107,7 @@ public final class Peer {
     private final DuplicateMemberDetector duplicates;
     private final Set<Runnable> trustChecks = ConcurrentHashMap.newKeySet();
     private final MemoryBudget received;
+    private final StreamLimits ownLimits;
     private final Mailbox mailbox;
     private final Mailbox bulk;
 
@@ -117,6 +117,7 @@ public final class Peer {
     /** Whether heartbeats of groups wait for a flush that has been scheduled. */
     private final AtomicBoolean isCoalescing = new AtomicBoolean();
 
+    private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
     private volatile boolean paused;
     private volatile boolean closed;
 
@@ -149,6 +150,7 @@ public final class Peer {
         this.remote = remote;
         this.urls = new UrlPicker(urls);
         this.received = environment.received().shareOf(Optional.of(id));
+        this.ownLimits = StreamLimits.of(config, received);
         this.stats = new PeerStats(
                 config,
                 id,
@@ -159,27 +161,15 @@ public final class Peer {
                 environment.scheduler());
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
         this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
-        this.inbox = new Inbox(id, config, environment.callback(), environment.executor(), stats);
-        this.msgApp =
-                writer(StreamType.MSGAPP, bulk, new SendQueue(config.queueMessages(), config.queueBytes(), false));
-        this.message =
-                writer(StreamType.MESSAGE, mailbox, new SendQueue(config.queueMessages(), config.queueBytes(), true));
+        this.inbox = new Inbox(id, environment, stats, this::backlogFull);
+        boolean dials = !remote && dialect == Dialect.PUSH;
+        this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, stats);
+        this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, stats);
         this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, stats);
         this.duplicates = new DuplicateMemberDetector(environment.scheduler(), this::hasStream, this::isAlive);
         for (StreamType type : StreamType.values()) {
-            inbound.put(
-                    type,
-                    new InboundLane(
-                            type,
-                            stats,
-                            () -> environment.coupler().whenReadable(id, type),
-                            changed ->
-                                    new GroupBacklogs(type.lane(), inbox, received, environment.executor(), changed)));
+            inbound.put(type, new InboundLane(type, stats, () -> environment.coupler().whenReadable(id, type)));
         }
-    }
-
-    private StreamWriter writer(StreamType type, Mailbox owner, SendQueue queue) {
-        return new StreamWriter(type, !remote && dialect == Dialect.PUSH, queue, environment, owner, stats);
     }
 
     Mailbox mailbox() {
@@ -266,69 +256,45 @@ public final class Peer {
         }
     }
 
+    /** Sends a message on the right lane. Neither blocks nor throws. See {@code RaftTransport.send}. */
+    public void send(Envelope envelope) {
+        enqueue(envelope);
+        flush(envelope);
+    }
+
     /**
-     * Sends a message on the right lane. Neither blocks nor throws. See {@code RaftTransport.send}.
+     * As {@link #send}, but a message for a stream waits for the next {@link #flush}.
      *
      * @return whether it was queued. If false, it has been dropped, counted and reported
      */
-    public boolean send(Message m) {
-        boolean isQueued = enqueue(m);
-        flush(m.getType());
-        return isQueued;
-    }
-
-    /** As {@link #send}, but a message for a stream waits for the next {@link #flush}. */
-    public boolean enqueue(Message m) {
-        int bytes = DecodedSize.weight(m);
-        Lane lane = lane(m.getType(), bytes);
-        DropReason refused = refusal(lane, bytes);
-        if (refused == null) {
-            refused = offer(lane, m, bytes);
-        }
-        if (refused != null) {
-            stats.dropped(lane, m, refused);
-        }
-        return refused == null;
-    }
-
-    /** Lets a thread write the queued messages of a type, perhaps this one. */
-    public void flush(MessageType type) {
-        if (type == MessageType.MsgApp) {
-            msgApp.flush();
-        }
-        // It also takes MsgApp while the msgapp lane is detached.
-        message.flush();
-    }
-
-    /** As {@link #enqueue(Message)}. It waits for the next {@link #flush(Envelope)}. */
     public boolean enqueue(Envelope envelope) {
-        Message m = envelope.message();
-        if (envelope.group() == Envelope.NO_GROUP) {
-            return enqueue(m);
+        int bytes = DecodedSize.weight(envelope.message());
+        Lane lane = lane(envelope, bytes);
+        DropReason rejected = rejection(envelope, lane, bytes);
+        if (rejected == null) {
+            rejected = offer(envelope, lane, bytes);
         }
-        Lane lane = Lane.inGroup(m.getType());
-        DropReason refused = refusal(lane, DecodedSize.weight(m));
-        if (refused == null) {
-            refused = mayTakeGroups()
-                    ? (lane == Lane.MSGAPP ? msgApp : message).offer(envelope)
-                    : DropReason.GROUPS_UNSUPPORTED;
+        if (rejected == DropReason.TOO_LARGE) {
+            stats.tooLarge(lane, envelope, maxBytes(lane), false);
+        } else if (rejected != null) {
+            stats.dropped(lane, envelope.group(), envelope.message(), rejected);
         }
-        if (refused != null) {
-            stats.dropped(lane, envelope.group(), m, refused);
-        }
-        return refused == null;
+        return rejected == null;
     }
 
-    private boolean mayTakeGroups() {
-        return dialect == Dialect.PUSH && !remote;
-    }
-
-    /** Lets a thread write the lane of a message that has been queued; after a heartbeat of a group, within the configured time. */
+    /**
+     * Lets a thread write the lane of a message that has been queued, perhaps this thread. The heartbeat of a group may
+     * wait for others, for the configured time.
+     */
     public void flush(Envelope envelope) {
         MessageType type = envelope.message().getType();
         Duration delay = environment.config().heartbeatCoalescing();
         if (envelope.group() == Envelope.NO_GROUP) {
-            flush(type);
+            if (type == MessageType.MsgApp) {
+                msgApp.flush();
+            }
+            // It also takes MsgApp while the msgapp lane is detached.
+            message.flush();
         } else if (delay.isZero() || !GroupFrames.isHeartbeat(type)) {
             (Lane.inGroup(type) == Lane.MSGAPP ? msgApp : message).flush();
         } else if (!isCoalescing.get() && isCoalescing.compareAndSet(false, true)) {
@@ -342,29 +308,33 @@ public final class Peer {
     }
 
     /**
-     * Sends a message as {@link #send} does, but if the queue of its lane is full, the message waits for space: until the peer reads, or the stream closes and the next dial fails.
+     * Sends a message as {@link #send} does, but if the queue of its lane is full, a message of no group waits for
+     * space: until the peer reads, or the stream closes and the next dial fails.
      *
-     * @return {@link RaftCallback#TAKEN} if the message has been queued or dropped; otherwise a stage that is completed
-     *     when it has been
+     * @return a stage that is complete when the message has been queued or dropped
      */
-    public CompletionStage<Void> sendWithBackpressure(Message m) {
-        int bytes = DecodedSize.weight(m);
-        Lane lane = lane(m.getType(), bytes);
+    public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
+        int bytes = DecodedSize.weight(envelope.message());
+        Lane lane = lane(envelope, bytes);
         StreamWriter writer = writerOf(lane);
-        if (writer == null || refusal(lane, bytes) != null) {
-            send(m);
+        if (writer == null || envelope.group() != Envelope.NO_GROUP || rejection(envelope, lane, bytes) != null) {
+            send(envelope);
             return RaftCallback.TAKEN;
         }
-        return writer.offerWithBackpressure(m, bytes, MessageClass.of(m.getType()));
+        return writer.offerWithBackpressure(envelope, bytes);
     }
 
     /** The lane that a message would take now. */
-    public Lane laneOf(Message m) {
-        return lane(m.getType(), DecodedSize.weight(m));
+    public Lane laneOf(Envelope envelope) {
+        return lane(envelope, DecodedSize.weight(envelope.message()));
     }
 
-    /** Chooses the lane of a message, only by its type, its size and the state of the streams. */
-    private Lane lane(MessageType type, int bytes) {
+    /** Chooses the lane of a message, only by its group, its type, its size and the state of the streams. */
+    private Lane lane(Envelope envelope, int bytes) {
+        MessageType type = envelope.message().getType();
+        if (envelope.group() != Envelope.NO_GROUP) {
+            return Lane.inGroup(type);
+        }
         if (closed) {
             // There are no streams any more. The message is counted on the lane that its type would normally use.
             return remote ? Lane.PIPELINE : Lane.of(type);
@@ -377,31 +347,38 @@ public final class Peer {
     }
 
     /** Why a message must not be sent on a lane now; null if it may be. */
-    private @Nullable DropReason refusal(Lane lane, int bytes) {
+    private @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
         if (closed) {
             return DropReason.CLOSED;
         }
         if (paused) {
             return DropReason.PAUSED;
         }
+        if (envelope.group() != Envelope.NO_GROUP && !mayTakeGroups()) {
+            return DropReason.GROUPS_UNSUPPORTED;
+        }
+        return bytes > maxBytes(lane) ? DropReason.TOO_LARGE : null;
+    }
+
+    private boolean mayTakeGroups() {
+        return dialect == Dialect.PUSH && !remote;
+    }
+
+    private int maxBytes(Lane lane) {
         TransportConfig config = environment.config();
-        int limit = lane == Lane.PIPELINE ? config.maxPostBytes() : config.maxMessageBytes();
-        return bytes > limit ? DropReason.TOO_LARGE : null;
+        return lane == Lane.PIPELINE ? config.maxPostBytes() : config.maxMessageBytes();
     }
 
     /** Queues a message on a lane. Returns why it was not queued, or null if it was. */
-    private @Nullable DropReason offer(Lane lane, Message m, int bytes) {
+    private @Nullable DropReason offer(Envelope envelope, Lane lane, int bytes) {
         StreamWriter writer = writerOf(lane);
         if (writer == null) {
-            return pipeline.offer(m, bytes) ? null : DropReason.NO_ROUTE;
+            return pipeline.offer(envelope, bytes) ? null : DropReason.NO_ROUTE;
         }
-        MessageClass messageClass = MessageClass.of(m.getType());
-        if (writer.offer(m, bytes, messageClass)) {
-            return null;
+        if (envelope.group() != Envelope.NO_GROUP && !writer.isUsable()) {
+            return DropReason.UNREACHABLE;
         }
-        // The queue may be full of the caller's own batch.
-        writer.flushNow();
-        return writer.offer(m, bytes, messageClass) ? null : DropReason.QUEUE_FULL;
+        return writer.offer(envelope, bytes) ? null : DropReason.QUEUE_FULL;
     }
 
     /** The writer of a lane; null for the pipeline, which has none. */
@@ -439,7 +416,8 @@ public final class Peer {
                 type.lane(), extensions.hasChecksums(), extensions.compression().map(Compression::name));
         StreamSink wrapped =
                 extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats, type.lane()) : sink;
-        return writer(type).attach(wrapped, encoder(type), acknowledged, extensions);
+        StreamLimits limits = peerLimits;
+        return writer(type).attach(wrapped, encoder(type, limits), acknowledged, extensions, limits);
     }
 
     /** Whether a stream that this member writes is attached to a lane. */
@@ -455,18 +433,20 @@ public final class Peer {
         };
     }
 
-    private FrameEncoder encoder(StreamType type) {
+    private FrameEncoder encoder(StreamType type, StreamLimits limits) {
+        int maxBytes = Math.min(environment.config().maxMessageBytes(), limits.maxMessageBytes());
         return type == StreamType.MSGAPP
-                ? new MsgAppV2Encoder(environment.config().memberId().value(), id.value(), limits())
+                ? new MsgAppV2Encoder(environment.config().memberId().value(), id.value(), new FrameLimits(maxBytes))
                 : new MessageEncoder();
     }
 
     private FrameDecoder decoder(StreamType type, Extensions extensions) {
+        FrameLimits limits = new FrameLimits(environment.config().maxMessageBytes());
         AbstractFrameDecoder ordinary = type == StreamType.MSGAPP
-                ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits(), received)
-                : new MessageDecoder(limits(), received);
+                ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits, received)
+                : new MessageDecoder(limits, received);
         FrameDecoder frames = extensions.hasGroups()
-                ? new GroupDecoder(ordinary, id, inbound(type).groups().slots())
+                ? new GroupDecoder(ordinary, id, ownLimits.groupSlots())
                 : ordinary;
         return extensions.hasBlocks()
                 ? new BlockDecoder(
@@ -476,10 +456,6 @@ public final class Peer {
                         received,
                         () -> stats.checksumMismatch(type.lane()))
                 : frames;
-    }
-
-    private FrameLimits limits() {
-        return new FrameLimits(environment.config().maxMessageBytes());
     }
 
     /** Whether a lane has an open stream in one direction. */
@@ -643,7 +619,7 @@ public final class Peer {
 
     /** Counts a message that came as a post of this peer, with data or without, and was refused. */
     public void refusedPost(Message m, DropReason reason) {
-        stats.droppedReceived(Lane.PIPELINE, m, reason);
+        stats.droppedReceived(Lane.PIPELINE, Envelope.NO_GROUP, m, reason);
     }
 
     /** Counts a post or a part of the peer that did not match its checksum. */
@@ -735,6 +711,23 @@ public final class Peer {
     /** The peer has announced its version, in a request for a stream or in its response to one. */
     public void versionAnnounced(ServerVersion version) {
         stats.versionAnnounced(version);
+    }
+
+    /** What this member accepts on the streams from the peer. */
+    public StreamLimits ownLimits() {
+        return ownLimits;
+    }
+
+    /** The peer has stated what it accepts on the stream that is about to be attached. */
+    public void limitsAnnounced(StreamLimits limits) {
+        peerLimits = limits;
+    }
+
+    /** Counts a received message of a group that no backlog had space for, and reports it to the peer. */
+    public void backlogFull(Envelope envelope) {
+        Lane lane = Lane.inGroup(envelope.message().getType());
+        inbound(lane == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE).groupDropped(envelope.group());
+        stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.BACKLOG_FULL);
     }
 
     /** Whether the link heartbeats of streams measure the round trip, so that probes need not. */

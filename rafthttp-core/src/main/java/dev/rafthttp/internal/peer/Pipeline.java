@@ -1,17 +1,16 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -43,7 +42,9 @@ final class Pipeline {
     private boolean closed;
 
     Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerStats stats) {
-        this.queue = new SendQueue(config.pipelineQueue(), config.queueBytes(), true);
+        this.queue = new SendQueue(config.pipelineQueue(), config.queueBytes(), true, clock, evicted -> {
+            throw new AssertionError("groups have no pipeline");
+        });
         this.maxInFlight = config.pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
@@ -54,16 +55,12 @@ final class Pipeline {
     }
 
     /** Queues a message, and posts it if fewer than the limit are under way. Returns false if the queue is full. */
-    boolean offer(Message message, int bytes) {
-        if (!queue.offer(message, bytes, classOf(message))) {
+    boolean offer(Envelope envelope, int bytes) {
+        if (!queue.offer(envelope, bytes)) {
             return false;
         }
         flusher.signal();
         return true;
-    }
-
-    private static MessageClass classOf(Message message) {
-        return message.getType() == MessageType.MsgSnap ? MessageClass.BULK : MessageClass.of(message.getType());
     }
 
     /** Drops the messages that are queued, and all that still come. Posts under way end when the HTTP client is closed. */
@@ -81,28 +78,28 @@ final class Pipeline {
 
     private boolean step() {
         while (closed || inFlight.get() < maxInFlight) {
-            Message message = queue.poll(closed || bulkInFlight < Math.max(1, maxInFlight - 1));
-            if (message == null) {
+            Envelope envelope = queue.poll(closed || bulkInFlight < Math.max(1, maxInFlight - 1));
+            if (envelope == null) {
                 break;
             }
             if (closed) {
                 queue.release();
-                stats.dropped(Lane.PIPELINE, message, DropReason.CLOSED);
+                stats.dropped(Lane.PIPELINE, envelope.group(), envelope.message(), DropReason.CLOSED);
             } else {
-                post(message);
+                post(envelope);
             }
         }
         return false;
     }
 
-    private void post(Message message) {
-        Post post = new Post(message, urls.pick(), clock.nanoTime());
+    private void post(Envelope envelope) {
+        Post post = new Post(envelope, urls.pick(), clock.nanoTime());
         // Under way before it leaves the queue, so that the status never misses it.
         inFlight.incrementAndGet();
-        bulkInFlight += post.isBulk() ? 1 : 0;
+        bulkInFlight += post.isBulk ? 1 : 0;
         queue.release();
         try {
-            poster.post(post.url, message, post);
+            poster.post(post.url, post.message, post);
         } catch (RuntimeException | Error e) {
             // The copy of a large message may not fit in the heap. Only this post is affected.
             post.failed(e);
@@ -114,19 +111,17 @@ final class Pipeline {
     private final class Post implements Poster.Outcome {
 
         private final Message message;
+        private final boolean isBulk;
         private final URI url;
         private final long startNanos;
         private boolean begun;
         private boolean over;
 
-        Post(Message message, URI url, long startNanos) {
-            this.message = message;
+        Post(Envelope envelope, URI url, long startNanos) {
+            this.message = envelope.message();
+            this.isBulk = SendQueue.isBulk(envelope);
             this.url = url;
             this.startNanos = startNanos;
-        }
-
-        boolean isBulk() {
-            return classOf(message) == MessageClass.BULK;
         }
 
         @Override
@@ -164,7 +159,7 @@ final class Pipeline {
             mailbox.execute(() -> {
                 if (!over) {
                     over = true;
-                    bulkInFlight -= isBulk() ? 1 : 0;
+                    bulkInFlight -= isBulk ? 1 : 0;
                     flusher.signal();
                     try {
                         outcome.run();

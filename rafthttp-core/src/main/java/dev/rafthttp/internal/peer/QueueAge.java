@@ -3,9 +3,10 @@ package dev.rafthttp.internal.peer;
 /**
  * Tells how long the oldest message of a queue has waited. It looks at the queue from time to time, so that no message
  * needs a timestamp. What it tells is at most two looks too low, and never too high, except that urgent messages may
- * have overtaken the oldest one. Belongs to one thread.
+ * have overtaken the oldest one. Groups do not count, because one that floods
+ * would make its peer look slow. Belongs to one thread.
  */
-public final class QueueAge {
+final class QueueAge {
     private final SendQueue queue;
 
     /** How many messages had ever been queued at the mark. Once so many have left, none is older than the mark. */
@@ -13,15 +14,15 @@ public final class QueueAge {
 
     private long markNanos;
 
-    public QueueAge(SendQueue queue) {
+    QueueAge(SendQueue queue) {
         this.queue = queue;
     }
 
     /** The age of the oldest message, in nanoseconds; 0 if all that waited at the last look have left. */
-    public long at(long nowNanos) {
+    long at(long nowNanos) {
         long left = queue.left();
         if (left >= queuedAtMark) {
-            queuedAtMark = left + queue.messages();
+            queuedAtMark = left + queue.messagesOfNoGroup();
             markNanos = nowNanos;
         }
         return nowNanos - markNanos;

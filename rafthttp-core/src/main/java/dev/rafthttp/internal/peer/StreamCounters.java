@@ -42,6 +42,10 @@ final class StreamCounters {
         sent += messages;
     }
 
+    long sent() {
+        return sent;
+    }
+
     /** The operating system has all bytes of these messages. */
     void written(int messages) {
         written += messages;

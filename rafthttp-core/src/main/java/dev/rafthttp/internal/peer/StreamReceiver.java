@@ -3,12 +3,9 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.FrameDecoder;
-import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.stats.BatchCounter;
@@ -20,6 +17,7 @@ import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -45,10 +43,10 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      */
     private static final int MOST_LINK_HEARTBEATS = 10_000;
 
-    /** After so many messages of groups the thread is given up, because a few bytes can repeat any number of them. */
-    private static final int ENVELOPES_PER_TURN = 16_384;
+    /** After so many repeated heartbeats the thread is given up, because a few bytes can repeat any number. */
+    private static final int REPEATS_PER_TURN = 16_384;
 
-    private final Taker taker;
+    private final Inbox inbox;
     private final PeerStats stats;
     private final InboundLane lane;
     private final Mailbox mailbox;
@@ -57,8 +55,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final Extensions extensions;
     private final InboundStream stream;
     private final DeliveryPermit permit;
-    /** Null if the stream carries no groups. */
-    private final @Nullable GroupBacklogs groups;
 
     private final Clock clock;
     private final long maxSilenceNanos;
@@ -70,18 +66,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     /** Null if the stream has no return path. */
     private volatile @Nullable AckWriter acks;
 
-    /** Takes the messages of streams. */
-    @FunctionalInterface
-    interface Taker {
-        /**
-         * Takes a message, on the thread that reads it, which then counts it. Must not block.
-         *
-         * @return {@link RaftCallback#TAKEN}; or, if Raft applies backpressure, a stage that is completed when Raft has
-         *     taken the message; or null if the message has been dropped and counted
-         */
-        @Nullable CompletionStage<Void> take(Lane lane, Message message);
-    }
-
     // These belong to the reading thread.
 
     private final BatchCounter received;
@@ -91,8 +75,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     /** Whether the decoder has been stopped, and must be called again at once. */
     private boolean hasYielded;
 
-    private int envelopesInTurn;
-    private long signalledPosition;
+    private long repeats;
 
     /** How many link heartbeats had come when they were last compared with the clock, and when that was. */
     private long checkedHeartbeats;
@@ -115,15 +98,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
     private final AtomicLong refused = new AtomicLong();
     private final AtomicLong linkHeartbeats = new AtomicLong();
 
-    /** As {@link GroupWindow#read}. */
-    private final AtomicLong position = new AtomicLong();
-
-    /** The messages that Raft has taken from the backlog of a group. Any thread. */
-    private final AtomicLong deliveredLate = new AtomicLong();
-
     /** @param maxSilenceNanos how long the stream may bring no byte before it is closed */
     StreamReceiver(
-            Taker taker,
+            Inbox inbox,
             PeerStats stats,
             InboundLane lane,
             Mailbox mailbox,
@@ -132,7 +109,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             InboundStream stream,
             Clock clock,
             long maxSilenceNanos) {
-        this.taker = taker;
+        this.inbox = inbox;
         this.stats = stats;
         this.lane = lane;
         this.mailbox = mailbox;
@@ -141,7 +118,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         this.extensions = extensions;
         this.stream = stream;
         this.permit = lane.permit();
-        this.groups = extensions.hasGroups() ? lane.groups() : null;
         this.received = new BatchCounter(type.lane(), stats::received);
         this.clock = clock;
         this.maxSilenceNanos = maxSilenceNanos;
@@ -165,7 +141,7 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         begin();
         failIfClosed();
         hasYielded = false;
-        if (!readable || held || (groups != null && !groups.hasSpace(this)) || !permit.take(this)) {
+        if (!readable || held || !permit.take(this)) {
             return false;
         }
         long heartbeats = linkHeartbeats.getPlain();
@@ -177,9 +153,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
                 permit.giveBack();
             }
         }
-        if (linkHeartbeats.getPlain() != heartbeats || isWindowDue(signalledPosition)) {
-            signalledPosition = position.getPlain();
-            acknowledge();
+        AckWriter writer = acks;
+        if (writer != null && linkHeartbeats.getPlain() != heartbeats) {
+            writer.signal();
         }
         if (pending != null) {
             hold(pending);
@@ -278,19 +254,6 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return receiving ? 0 : nowNanos - waitingSinceNanos;
     }
 
-    /** Whether a quarter of the window has been read since a position. */
-    boolean isWindowDue(long since) {
-        return groups != null && position.get() - since >= groups.windowSize() / 4;
-    }
-
-    /** Writes an acknowledgement if one is due. Any thread. */
-    void acknowledge() {
-        AckWriter writer = acks;
-        if (writer != null) {
-            writer.signal();
-        }
-    }
-
     /** Announces that the stream is in use, if its first byte has not done so. Called by the thread that will read. */
     public void begin() {
         if (!begun) {
@@ -335,12 +298,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return closeCause.get() != null;
     }
 
-    /**
-     * How many messages of this stream have been taken by Raft or by the queue of proposals. Dropped messages do not
-     * count.
-     */
+    /** How many messages of this stream Raft has taken, or have been passed to a backlog. */
     public long delivered() {
-        return delivered.get() + deliveredLate.get();
+        return delivered.get();
     }
 
     /** How many messages of this stream have been dropped instead. */
@@ -348,16 +308,17 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
         return refused.get();
     }
 
-    /** What an acknowledgement says now. */
+    /** Makes the next acknowledgement. No later one repeats the groups that it lists. */
     Acknowledgement acknowledgement() {
         // Heartbeats before messages: the response to a heartbeat counts at least the messages that came before it.
         long heartbeats = linkHeartbeats();
-        return new Acknowledgement(delivered(), refused(), heartbeats, window());
+        List<Long> dropped = extensions.hasGroups() ? lane.takeDroppedGroups() : List.of();
+        return new Acknowledgement(delivered(), refused(), heartbeats, dropped);
     }
 
-    /** The flow control of groups now; null if the stream carries none. */
-    @Nullable GroupWindow window() {
-        return groups == null ? null : groups.window(position.get());
+    /** Whether the next acknowledgement would list a group. */
+    boolean hasDroppedGroups() {
+        return extensions.hasGroups() && lane.hasDroppedGroups();
     }
 
     /** How many link heartbeats this stream has brought. */
@@ -372,36 +333,24 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
 
     @Override
     public boolean message(Message message, int encodedBytes) {
-        failIfClosed();
-        CompletionStage<Void> taken = taker.take(type.lane(), message);
-        if (taken == null) {
-            increment(refused);
-            return true;
-        }
-        received.add(message.getType(), encodedBytes);
-        if (Stages.isDone(taken)) {
-            increment(delivered);
-            return true;
-        }
-        pending = taken;
-        return false;
+        return envelope(new Envelope(inbox.peer(), Envelope.NO_GROUP, message), encodedBytes);
     }
 
     @Override
     public boolean envelope(Envelope envelope, int encodedBytes) {
         failIfClosed();
-        GroupBacklogs.Result result = Objects.requireNonNull(groups).take(envelope, encodedBytes, deliveredLate);
-        position.setRelease(position.getPlain() + GroupFrames.cost(encodedBytes));
-        if (result == GroupBacklogs.Result.DROPPED) {
+        CompletionStage<Void> taken = inbox.take(type.lane(), envelope);
+        if (taken == null) {
             increment(refused);
         } else {
             received.add(envelope.message().getType(), encodedBytes);
-        }
-        if (result == GroupBacklogs.Result.TAKEN) {
+            if (!Stages.isDone(taken)) {
+                pending = taken;
+                return false;
+            }
             increment(delivered);
         }
-        envelopesInTurn = (envelopesInTurn + 1) % ENVELOPES_PER_TURN;
-        hasYielded = envelopesInTurn == 0 || result == GroupBacklogs.Result.FULL;
+        hasYielded = encodedBytes == 0 && ++repeats % REPEATS_PER_TURN == 0;
         return !hasYielded;
     }
 

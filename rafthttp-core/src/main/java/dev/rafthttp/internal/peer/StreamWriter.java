@@ -7,12 +7,10 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
 import java.util.Objects;
@@ -52,7 +50,6 @@ final class StreamWriter {
     private final StreamType type;
     private final Lane lane;
     private final SendQueue queue;
-    private final GroupQueue grouped;
     private final TransportConfig config;
     private final Clock clock;
     private final WriteScheduler writes;
@@ -64,7 +61,6 @@ final class StreamWriter {
 
     // Written in the mailbox, and read by senders and for the status.
     private volatile Phase phase;
-    private volatile boolean refusesGroups;
     private volatile long lastWriteNanos;
     private volatile long underWay;
     private volatile long heardNanos;
@@ -82,18 +78,21 @@ final class StreamWriter {
     StreamWriter(
             StreamType type,
             boolean dialled,
-            SendQueue queue,
             PeerEnvironment environment,
             Mailbox mailbox,
             PeerStats stats) {
         this.type = type;
         this.lane = type.lane();
-        this.queue = queue;
         this.config = environment.config();
-        this.grouped = new GroupQueue(config.queueMessages(), config.queueBytes());
         this.clock = environment.scheduler();
         this.writes = environment.writeScheduler();
         this.stats = stats;
+        this.queue = new SendQueue(
+                config.queueMessages(),
+                config.queueBytes(),
+                type == StreamType.MESSAGE,
+                clock,
+                evicted -> stats.dropped(lane, evicted.group(), evicted.message(), DropReason.QUEUE_FULL));
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
         this.age = new QueueAge(queue);
@@ -114,36 +113,24 @@ final class StreamWriter {
     }
 
     /** Queues a message, which waits for the next {@link #flush}. Returns false if the queue is full. */
-    boolean offer(Message message, int bytes, MessageClass messageClass) {
-        return queue.offer(message, bytes, messageClass);
-    }
-
-    /** Queues a message of a group, which waits for the next {@link #flush}. Returns why it was not queued, or null if it was. */
-    @Nullable DropReason offer(Envelope envelope) {
-        if (!isUsable()) {
-            return DropReason.UNREACHABLE;
+    boolean offer(Envelope envelope, int bytes) {
+        if (!queue.hasSpace(envelope, bytes)) {
+            // The queue may be full of the caller's own batch. Write on this thread if the lane is idle.
+            flusher.signal();
         }
-        if (refusesGroups) {
-            return DropReason.GROUPS_UNSUPPORTED;
-        }
-        if (grouped.offer(envelope)) {
-            return null;
-        }
-        // The queue may be full of the caller's own batch.
-        flushNow();
-        return grouped.offer(envelope) ? null : DropReason.QUEUE_FULL;
+        return queue.offer(envelope, bytes);
     }
 
     /** Queues a message as soon as the queue has space for it, and flushes. The stage is completed when it is queued. */
-    CompletionStage<Void> offerWithBackpressure(Message message, int bytes, MessageClass messageClass) {
-        CompletionStage<Void> queued = queue.offerWithBackpressure(message, bytes, messageClass);
+    CompletionStage<Void> offerWithBackpressure(Envelope envelope, int bytes) {
+        CompletionStage<Void> queued = queue.offerWithBackpressure(envelope, bytes);
         flush();
         return queued;
     }
 
     /** Lets a thread write what is queued, perhaps this one. Never blocks. */
     void flush() {
-        if (queue.messages() == 0 && grouped.messages() == 0) {
+        if (queue.messages() == 0) {
             return;
         }
         if (flusher.isIdle() && (!isAttached() || isForSender(clock.nanoTime()))) {
@@ -153,11 +140,6 @@ final class StreamWriter {
         }
     }
 
-    /** Writes on this thread if the lane is idle, however recently it was written, to make space in a full queue. */
-    void flushNow() {
-        flusher.signal();
-    }
-
     private boolean isForSender(long now) {
         return now - lastWriteNanos >= WriteScheduler.BUSY_WITHIN_NANOS && writes.letSenderWrite(now);
     }
@@ -165,9 +147,6 @@ final class StreamWriter {
     /** Writes the next piece. Returns whether it waits for the end of that write. */
     private boolean step() {
         OutboundStream stream = current;
-        if (refusesGroups) {
-            dropGrouped(DropReason.GROUPS_UNSUPPORTED);
-        }
         if (stream != null) {
             try {
                 if (writeNext(stream)) {
@@ -206,6 +185,10 @@ final class StreamWriter {
                 queue.release();
             }
             if (!stream.hasPiece()) {
+                if (!queue.isEmpty()) {
+                    // The stream has dropped a whole batch.
+                    flusher.signal();
+                }
                 return false;
             }
         }
@@ -218,16 +201,9 @@ final class StreamWriter {
 
     private void dropQueued() {
         DropReason reason = closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED;
-        for (Message message = queue.poll(); message != null; message = queue.poll()) {
+        for (Envelope next = queue.poll(); next != null; next = queue.poll()) {
             queue.release();
-            stats.dropped(lane, message, reason);
-        }
-        dropGrouped(reason);
-    }
-
-    private void dropGrouped(DropReason reason) {
-        if (grouped.messages() > 0) {
-            grouped.drain().forEach(each -> stats.dropped(lane, each.group(), each.message(), reason));
+            stats.dropped(lane, next.group(), next.message(), reason);
         }
     }
 
@@ -240,12 +216,13 @@ final class StreamWriter {
      * @param acknowledged whether the other end sends acknowledgements. If it does, silence means that it is dead
      */
     OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
-        return attach(sink, encoder, acknowledged, Extensions.NONE);
+        return attach(sink, encoder, acknowledged, Extensions.NONE, StreamLimits.UNSTATED);
     }
 
-    OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions) {
+    OutboundStream attach(
+            StreamSink sink, FrameEncoder encoder, boolean acknowledged, Extensions extensions, StreamLimits limits) {
         OutboundStream stream = new OutboundStream(
-                new Events(), mailbox, type, stats, config, clock, sink, encoder, acknowledged, extensions, grouped);
+                new Events(), mailbox, type, stats, config, clock, sink, encoder, acknowledged, extensions, limits);
         mailbox.execute(() -> adopt(stream));
         return stream;
     }
@@ -262,7 +239,6 @@ final class StreamWriter {
         current = stream;
         heardNanos = clock.nanoTime();
         idleAllowanceNanos = stream.idleAllowanceNanos();
-        refusesGroups = !stream.hasGroups();
         phase = Phase.ATTACHED;
         writesInARow = 0;
         stream.opened();
@@ -303,7 +279,6 @@ final class StreamWriter {
 
     private void end(OutboundStream stream, Throwable cause, Phase next) {
         current = null;
-        refusesGroups = false;
         phase = closeCause == null ? next : Phase.DETACHED;
         endedNanos = clock.nanoTime();
         stream.end(cause);
@@ -377,8 +352,7 @@ final class StreamWriter {
 
     /** The lane at this moment. */
     LaneStatus status() {
-        int queued = queue.messages() + grouped.messages();
-        return stats.status(lane, isAttached(), queued, queue.bytes() + grouped.bytes(), underWay);
+        return stats.status(lane, isAttached(), queue.messages(), queue.bytes(), underWay);
     }
 
     @Override

@@ -61,6 +61,12 @@ public final class Protocol {
     /** In the response to a batch: the three numbers of {@link #FULL_ACKS}, in decimal, separated by blanks. */
     public static final String ACK = "X-Rafthttp-Ack";
 
+    /** From the reader of a stream, when it opens: the largest message that it accepts, in decimal. */
+    public static final String MAX_MESSAGE_BYTES = "X-Rafthttp-Max-Message-Bytes";
+
+    /** From the reader of a stream with {@link #GROUPS}, when it opens: the size of its table, in decimal. */
+    public static final String GROUP_SLOTS = "X-Rafthttp-Group-Slots";
+
     /** In the response to a push stream: {@code true} if its request has passed an HTTP proxy. */
     public static final String PROXIED = "X-Rafthttp-Proxied";
 

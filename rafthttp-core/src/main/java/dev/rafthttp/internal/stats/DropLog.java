@@ -45,8 +45,16 @@ final class DropLog {
     void sending(Lane lane, long group, Message m, DropReason reason) {
         switch (reason) {
             case STREAM_LOST, UNREACHABLE, NO_ROUTE -> unreachable(lane, group, m, reason);
-            default -> dropped("to", lane, group, m, reason);
+            case TOO_LARGE -> {}
+            default -> dropped("to", lane, group, m, reason, "");
         }
+    }
+
+    /** Logs a message to the peer that is above a limit, with the option that sets it. */
+    void tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
+        String detail = ", the limit of member " + (isPeersLimit ? peer : local) + " is " + limit + " bytes";
+        String option = lane == Lane.PIPELINE ? " for a post" : " (--max-message-bytes, or maxMessageBytes in Java)";
+        dropped("to", lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, detail + option);
     }
 
     private void unreachable(Lane lane, long group, Message m, DropReason reason) {
@@ -73,11 +81,11 @@ final class DropLog {
     }
 
     /** Logs a message of the peer that was dropped because Raft is too slow. */
-    void received(Lane lane, Message m, DropReason reason) {
-        dropped("from", lane, Envelope.NO_GROUP, m, reason);
+    void received(Lane lane, long group, Message m, DropReason reason) {
+        dropped("from", lane, group, m, reason, "");
     }
 
-    private void dropped(String direction, Lane lane, long group, Message m, DropReason reason) {
+    private void dropped(String direction, Lane lane, long group, Message m, DropReason reason, String detail) {
         long suppressed = acquire(reason);
         if (suppressed >= 0) {
             LOG.warn(
@@ -87,7 +95,7 @@ final class DropLog {
                     direction,
                     peer,
                     lane.label(),
-                    reason.label(),
+                    reason.label() + detail,
                     suppressed);
         }
     }

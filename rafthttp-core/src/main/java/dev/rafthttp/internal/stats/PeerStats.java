@@ -159,12 +159,7 @@ public class PeerStats {
         }
     }
 
-    /** A message to the peer is dropped. */
-    public void dropped(Lane lane, Message m, DropReason reason) {
-        dropped(lane, Envelope.NO_GROUP, m, reason);
-    }
-
-    /** The same in a group. What only this group suffers is reported to it alone, or all groups would take the peer for unreachable. */
+    /** A message to the peer is dropped. A group gets its own report, or all groups would take the peer for unreachable. */
     public void dropped(Lane lane, long group, Message m, DropReason reason) {
         boolean isInGroup = group != Envelope.NO_GROUP;
         counters(lane).dropped(reason);
@@ -187,6 +182,21 @@ public class PeerStats {
             reports.dropped(peer, group, reason);
         }
         dropLog.sending(lane, group, m, reason);
+    }
+
+    /**
+     * A message to the peer is dropped because of its size.
+     *
+     * @param isPeersLimit whether the peer has stated the limit. If false, it is this member's
+     */
+    public void tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
+        dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE);
+        dropLog.tooLarge(lane, envelope, limit, isPeersLimit);
+    }
+
+    /** The peer has dropped messages of a group from its backlog, and has counted them itself. */
+    public void droppedByPeer(long group) {
+        reports.dropped(peer, group, DropReason.BACKLOG_FULL);
     }
 
     /** Tells Raft how the sending of a MsgSnap has ended. */
@@ -436,12 +446,7 @@ public class PeerStats {
         listeners.tellMessages(Direction.INBOUND, lane, type, messages, bytes);
     }
 
-    /** A message of the peer is dropped instead of given to Raft. A refused post is logged where the response is sent. */
-    public void droppedReceived(Lane lane, Message m, DropReason reason) {
-        droppedReceived(lane, Envelope.NO_GROUP, m, reason);
-    }
-
-    /** The same in a group. */
+    /** A message of the peer is dropped instead of given to Raft. A rejected post is logged with its response. */
     public void droppedReceived(Lane lane, long group, Message m, DropReason reason) {
         counters(lane).dropped(reason);
         listeners.tell(
@@ -450,7 +455,7 @@ public class PeerStats {
                         : each -> each.droppedReceived(lane, group, m.getType(), reason));
         switch (reason) {
             case PAUSED, CLOSED -> {}
-            case PROPOSALS_FULL -> dropLog.received(lane, m, reason);
+            case PROPOSALS_FULL, BACKLOG_FULL -> dropLog.received(lane, group, m, reason);
             default -> {
                 if (lane != Lane.PIPELINE) {
                     dropLog.refused(lane, group, m, reason);

@@ -2,7 +2,6 @@ package dev.rafthttp.spi.relay;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import java.util.concurrent.CompletionStage;
@@ -20,17 +19,9 @@ public interface StreamControl {
     void dial(MemberId peer, StreamType type);
 
     /**
-     * Sends a message as {@code RaftTransport.send}, and tells whether it was queued.
-     *
-     * @return false if the message was dropped at once. A queued message may still be dropped later, when its stream
-     *     closes
-     */
-    boolean offer(Message message);
-
-    /**
      * Queues a message, which may wait until {@link #flush}. So many messages can share a write.
      *
-     * @return as {@link #offer}
+     * @return false if the message was dropped at once. A queued message may still be dropped later
      */
     boolean enqueue(Envelope envelope);
 
@@ -38,14 +29,20 @@ public interface StreamControl {
     void flush(Envelope envelope);
 
     /**
-     * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, the message waits for space
-     * instead of being dropped. It waits at most until the stream to the peer closes and the next dial fails.
+     * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, a message of no group waits
+     * for space instead of being dropped, at most until the stream to the peer closes and the next dial fails.
      *
      * @return {@code RaftCallback.TAKEN} if the message has been queued or dropped; otherwise a stage that is completed
      *     when it has been. The caller can return this stage to the transport from which the message came, which then
      *     does not read on
      */
-    CompletionStage<Void> sendWithBackpressure(Message message);
+    CompletionStage<Void> sendWithBackpressure(Envelope envelope);
+
+    /**
+     * The caller has taken a message of a group and then dropped it, because its own queue was full. This is counted
+     * as {@code backlog_full} and reported to the group at the sender, like a drop from the transport's own backlog.
+     */
+    void backlogFull(Envelope received);
 
     /**
      * Posts a message of group 0 to its peer at once, for a {@link PostForwarder}. The message passes no queue and no

@@ -7,9 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class AcknowledgementReaderTest {
@@ -73,23 +71,16 @@ class AcknowledgementReaderTest {
     }
 
     @Test
-    void shouldKeepThePausedGroupsUntilTheyChangeAndRefuseTooMany() {
-        List<@Nullable GroupWindow> windows = new ArrayList<>();
+    void shouldReadTheGroupsThatLostMessagesAndRejectTooMany() {
+        List<Acknowledgement> acks = new ArrayList<>();
         AcknowledgementReader groups = new AcknowledgementReader(
-                new Extensions(true, false, true, Optional.empty(), Optional.empty()),
-                ack -> windows.add(ack.groups()));
-        GroupWindow first = new GroupWindow(1, 100, 16, Set.of(7L, -1L));
-        GroupWindow same = new GroupWindow(2, 100, 16, first.paused());
-        GroupWindow resumed = new GroupWindow(3, 100, 16, Set.of());
+                new Extensions(true, false, true, Optional.empty(), Optional.empty()), acks::add);
 
-        for (ByteBuffer window : List.of(first.encode(null), same.encode(first), resumed.encode(same))) {
-            groups.read(ByteBuffer.allocate(24));
-            groups.read(window);
-        }
+        groups.read(ByteBuffer.allocate(44).putLong(0, 5).putInt(24, 2).putLong(28, 7).putLong(36, -1));
+        groups.read(ByteBuffer.allocate(28).putLong(0, 6));
 
-        assertThat(windows).containsExactly(first, same, resumed);
-        assertThat(same.encode(first).remaining()).isEqualTo(GroupWindow.HEADER_BYTES);
-        assertThatThrownBy(() -> groups.read(ByteBuffer.allocate(44).putInt(40, 4097)))
-                .hasMessageContaining("4097 paused groups: expected at most 4096");
+        assertThat(acks).containsExactly(new Acknowledgement(5, 0, 0, List.of(7L, -1L)), new Acknowledgement(6, 0, 0));
+        assertThatThrownBy(() -> groups.read(ByteBuffer.allocate(28).putInt(24, 4097)))
+                .hasMessageContaining("it lists 4097 groups, expected at most 4096");
     }
 }

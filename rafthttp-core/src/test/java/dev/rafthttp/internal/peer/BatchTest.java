@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
@@ -52,8 +53,8 @@ class BatchTest {
     }
 
     private void send(List<Message> batch) {
-        batch.forEach(each -> assertThat(bench.peer.enqueue(each)).isTrue());
-        batch.forEach(each -> bench.peer.flush(each.getType()));
+        batch.forEach(each -> assertThat(bench.peer.enqueue(Envelope.of(each))).isTrue());
+        batch.forEach(each -> bench.peer.flush(Envelope.of(each)));
     }
 
     private static List<Message> heartbeats(int count) {

@@ -75,7 +75,7 @@ class ExtensionsTest {
 
         assertThat(Extensions.offer(config, false).header()).contains("full-acks, quiet, groups, crc32c, deflate");
         assertThat(Extensions.offer(config, false).retain(token -> false)).isEqualTo(Extensions.NONE);
-        assertThat(Extensions.pick(config, false, false, token -> false)).isEqualTo(Extensions.NONE);
+        assertThat(Extensions.pick(config, false, token -> false)).isEqualTo(Extensions.NONE);
         assertThat(Extensions.NONE.header()).isEmpty();
     }
 
@@ -88,7 +88,7 @@ class ExtensionsTest {
 
     private Extensions negotiate(boolean writerHasTls, boolean readerHasTls) {
         Extensions offer = Extensions.offer(writer.build(), writerHasTls);
-        Extensions picked = Extensions.pick(reader.build(), readerHasTls, false, tokensOf(offer));
+        Extensions picked = Extensions.pick(reader.build(), readerHasTls, tokensOf(offer));
         assertThat(offer.retain(tokensOf(picked))).as("what the writer uses").isEqualTo(picked);
         return picked;
     }

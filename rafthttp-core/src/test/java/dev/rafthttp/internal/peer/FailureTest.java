@@ -1,12 +1,11 @@
 package dev.rafthttp.internal.peer;
 
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
-import static dev.rafthttp.fixture.TestMessages.label;
 import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -39,7 +38,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -129,7 +127,7 @@ class FailureTest {
 
     private void send(Peer peer, Message... messages) {
         for (Message message : messages) {
-            assertThat(peer.send(message)).isTrue();
+            assertThat(send(peer, message)).isTrue();
             rest();
         }
     }
@@ -329,31 +327,6 @@ class FailureTest {
 
     @ParameterizedTest
     @FieldSource("FAILURES")
-    void shouldGiveRaftTheNextProposalWhenItThrows(Throwable failure) {
-        List<String> processed = new ArrayList<>();
-        ProposalQueue proposals = new ProposalQueue(10, 1000, fixture.executor, new ProposalQueue.Recipient() {
-            @Override
-            public CompletionStage<Void> process(Message proposal) {
-                processed.add(label(proposal));
-                FailureTest.<RuntimeException>sneakyThrow(failure);
-                return RaftCallback.TAKEN;
-            }
-
-            @Override
-            public void dropped(Message proposal) {
-                throw new AssertionError(DropReason.CLOSED);
-            }
-        });
-
-        for (int i = 0; i < 3; i++) {
-            assertThat(proposals.offer(heartbeat(i))).isTrue();
-        }
-
-        assertThat(processed).hasSize(3);
-    }
-
-    @ParameterizedTest
-    @FieldSource("FAILURES")
     void shouldTickTheOtherLaneAndAgainWhenASinkThrows(Throwable failure) {
         Peer peer = peer();
         peer.start();
@@ -390,7 +363,7 @@ class FailureTest {
                 fixture.executor);
         peer.close();
 
-        assertThat(peer.send(TestMessages.snapshot(1))).isFalse();
+        assertThat(send(peer, TestMessages.snapshot(1))).isFalse();
         fixture.executor.runAll();
 
         assertThat(fixture.raft.snapshots()).hasSize(1);
@@ -424,7 +397,7 @@ class FailureTest {
         poster.endAtOnce(outcome -> outcome.failed(new IOException("reset")));
 
         for (int i = 1; i <= 3; i++) {
-            assertThat(peer.send(TestMessages.snapshot(i))).isTrue();
+            assertThat(send(peer, TestMessages.snapshot(i))).isTrue();
             fixture.executor.runAll();
             fixture.scheduler.advance(Duration.ofSeconds(2));
             fixture.executor.runAll();
@@ -446,7 +419,7 @@ class FailureTest {
         poster.endAtOnce(outcome -> outcome.refused(new RemovedMemberException(PeerBench.ID, "removed")));
 
         for (int i = 1; i <= 2; i++) {
-            assertThat(peer.send(TestMessages.snapshot(i))).isTrue();
+            assertThat(send(peer, TestMessages.snapshot(i))).isTrue();
             fixture.executor.runAll();
         }
 
@@ -457,5 +430,12 @@ class FailureTest {
                         "Raft failed to take the report that this member was removed",
                         "Raft failed to take the report that a snapshot to peer " + PeerBench.ID
                                 + " ended with FAILURE");
+    }
+
+    /** Returns whether the message was queued. */
+    private static boolean send(Peer peer, Message message) {
+        boolean isQueued = peer.enqueue(Envelope.of(message));
+        peer.flush(Envelope.of(message));
+        return isQueued;
     }
 }

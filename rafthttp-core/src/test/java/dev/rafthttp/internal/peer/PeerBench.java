@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -93,7 +94,7 @@ final class PeerBench {
     /** Sends messages to a lane that rests between them, so that nothing goes to the executor. */
     void send(Message... messages) {
         for (Message message : messages) {
-            peer.send(message);
+            peer.send(Envelope.of(message));
             rest();
         }
     }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneFailure;
@@ -45,10 +46,10 @@ class PeerSendTest {
         bench.attach(StreamType.MESSAGE, message.completeWhenTold());
 
         for (int i = 0; i < 10_000; i++) {
-            bench.peer.send(app(i));
-            bench.peer.send(heartbeat(i));
-            bench.peer.send(proposal(i));
-            bench.peer.send(snapshot(i));
+            bench.peer.send(Envelope.of(app(i)));
+            bench.peer.send(Envelope.of(heartbeat(i)));
+            bench.peer.send(Envelope.of(proposal(i)));
+            bench.peer.send(Envelope.of(snapshot(i)));
         }
 
         long queued = 0;
@@ -161,7 +162,7 @@ class PeerSendTest {
     void shouldTakeHeartbeatsWhenABurstOfProposalsHasFilledItsPartOfTheQueue() {
         bench.attach(StreamType.MESSAGE, message.completeWhenTold());
         for (int i = 0; i < 5000; i++) {
-            bench.peer.send(proposal(i));
+            bench.peer.send(Envelope.of(proposal(i)));
         }
 
         bench.send(heartbeat(1));
@@ -180,7 +181,7 @@ class PeerSendTest {
         bench.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
         bench.send(app(0));
         for (int i = 1; i <= 5000; i++) {
-            bench.peer.send(app(i));
+            bench.peer.send(Envelope.of(app(i)));
         }
 
         assertThat(bench.status(Lane.MSGAPP).queuedMessages()).isEqualTo(4096);
@@ -196,7 +197,7 @@ class PeerSendTest {
         Message mebibyte = app(0, 1 << 20);
         small.send(mebibyte);
         for (int i = 0; i < 20; i++) {
-            small.peer.send(mebibyte);
+            small.peer.send(Envelope.of(mebibyte));
         }
 
         assertThat(small.status(Lane.MSGAPP).queuedBytes()).isBetween(7L << 20, 8L << 20);
@@ -207,7 +208,7 @@ class PeerSendTest {
     void shouldDropForWantOfAWayWhenThePipelineIsFull() {
         bench.dialInVain();
         for (int i = 0; i < 100; i++) {
-            bench.peer.send(heartbeat(i));
+            bench.peer.send(Envelope.of(heartbeat(i)));
         }
 
         assertThat(bench.status(Lane.PIPELINE).sent()).isEqualTo(4);
@@ -271,7 +272,7 @@ class PeerSendTest {
     void shouldReportUnreachableOnceWhenManyMessagesAreDropped() {
         bench.dialInVain();
         for (int i = 0; i < 1000; i++) {
-            bench.peer.send(heartbeat(i));
+            bench.peer.send(Envelope.of(heartbeat(i)));
         }
         bench.settle();
 
@@ -283,10 +284,10 @@ class PeerSendTest {
     void shouldReportUnreachableOnceASecondWhenMessagesAreDroppedForLong() {
         bench.dialInVain();
         for (int i = 0; i < 68; i++) {
-            bench.peer.send(heartbeat(i));
+            bench.peer.send(Envelope.of(heartbeat(i)));
         }
         for (int millis = 0; millis < 3500; millis += 10) {
-            bench.peer.send(heartbeat(millis));
+            bench.peer.send(Envelope.of(heartbeat(millis)));
             bench.fixture.scheduler.advance(Duration.ofMillis(10));
         }
         bench.settle();
@@ -298,12 +299,12 @@ class PeerSendTest {
     void shouldReportUnreachableOnceASecondWhenAFullPipelineStillDelivers() {
         bench.dialInVain();
         for (int i = 0; i < 68; i++) {
-            bench.peer.send(heartbeat(i));
+            bench.peer.send(Envelope.of(heartbeat(i)));
         }
         for (int millis = 0; millis < 2500; millis += 10) {
             bench.poster.outcome(millis / 10).delivered();
-            bench.peer.send(heartbeat(1));
-            bench.peer.send(heartbeat(2));
+            bench.peer.send(Envelope.of(heartbeat(1)));
+            bench.peer.send(Envelope.of(heartbeat(2)));
             bench.fixture.scheduler.advance(Duration.ofMillis(10));
         }
         bench.settle();
@@ -337,7 +338,7 @@ class PeerSendTest {
     void shouldNotReportOnTheSendersThread() {
         bench.dialInVain();
         for (int i = 0; i < 100; i++) {
-            bench.peer.send(heartbeat(i));
+            bench.peer.send(Envelope.of(heartbeat(i)));
         }
 
         assertThat(bench.raft.unreachable()).isEmpty();
@@ -433,18 +434,19 @@ class PeerSendTest {
         PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 20), false);
         try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
             for (int i = 0; i < 1000; i++) {
-                small.peer.send(proposal(i, 2 << 20));
+                small.peer.send(Envelope.of(proposal(i, 2 << 20)));
             }
             assertThat(lines.warnings()).hasSize(1);
             assertThat(lines.warnings().get(0))
                     .startsWith("dropped MsgProp of ")
-                    .endsWith(" bytes to peer 2 (message lane): too_large; 0 more since the last such line");
+                    .endsWith(" bytes to peer 2 (message lane): too_large, the limit of member 1 is 1048576 bytes"
+                            + " (--max-message-bytes, or maxMessageBytes in Java); 0 more since the last such line");
 
             small.fixture.scheduler.advance(Duration.ofSeconds(5));
-            small.peer.send(proposal(1, 2 << 20));
+            small.peer.send(Envelope.of(proposal(1, 2 << 20)));
 
             assertThat(lines.warnings()).hasSize(2);
-            assertThat(lines.warnings().get(1)).endsWith("too_large; 999 more since the last such line");
+            assertThat(lines.warnings().get(1)).endsWith("in Java); 999 more since the last such line");
         }
     }
 
@@ -454,7 +456,7 @@ class PeerSendTest {
             bench.send(heartbeat(1));
             bench.dialInVain();
             for (int second = 0; second < 3_600; second++) {
-                bench.peer.send(heartbeat(second));
+                bench.peer.send(Envelope.of(heartbeat(second)));
                 bench.fixture.scheduler.advance(Duration.ofSeconds(1));
             }
             assertThat(lines.texts())

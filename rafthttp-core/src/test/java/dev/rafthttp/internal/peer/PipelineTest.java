@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.FollowerStatus;
@@ -296,7 +297,7 @@ class PipelineTest {
             tasks.add(threads.submit(() -> {
                 for (int i = 0; i < messages; i++) {
                     Message message = heartbeat(i);
-                    if (raced.offer(message, message.getSerializedSize())) {
+                    if (raced.offer(Envelope.of(message), message.getSerializedSize())) {
                         accepted.incrementAndGet();
                     } else if (random.nextBoolean()) {
                         Thread.yield();
@@ -324,7 +325,7 @@ class PipelineTest {
     }
 
     private boolean offer(Message message) {
-        return pipeline.offer(message, message.getSerializedSize());
+        return pipeline.offer(Envelope.of(message), message.getSerializedSize());
     }
 
     private LaneStatus account() {

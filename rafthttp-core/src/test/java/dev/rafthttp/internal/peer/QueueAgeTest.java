@@ -4,16 +4,16 @@ import static dev.rafthttp.fixture.TestMessages.app;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import org.junit.jupiter.api.Test;
 
 class QueueAgeTest {
-    private final SendQueue queue = new SendQueue(16, 1 << 20, false);
+    private final SendQueue queue = SendQueueTest.queueOf(16, 1 << 20, false);
     private final QueueAge age = new QueueAge(queue);
 
     private void offer() {
-        queue.offer(app(1), DecodedSize.weight(app(1)), MessageClass.BULK);
+        queue.offer(Envelope.of(app(1)), DecodedSize.weight(app(1)));
     }
 
     private void take(int messages) {
@@ -69,7 +69,7 @@ class QueueAgeTest {
 
     @Test
     void shouldCountUrgentMessagesToo() {
-        queue.offer(heartbeat(1), 1, MessageClass.URGENT);
+        queue.offer(Envelope.of(heartbeat(1)), 1);
         age.at(100);
 
         assertThat(age.at(200)).isEqualTo(100);

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
@@ -149,7 +150,7 @@ class QuietStreamTest {
     }
 
     private void send(Message message) {
-        bench.peer.send(TestMessages.fromPeer(message));
+        bench.peer.send(Envelope.of(TestMessages.fromPeer(message)));
         bench.settle();
     }
 
@@ -177,7 +178,7 @@ class QuietStreamTest {
             FrameEncoder encoder = type == StreamType.MSGAPP
                     ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
                     : new MessageEncoder();
-            OutboundStream stream = bench.peer.writer(type).attach(sink, encoder, true, QUIET);
+            OutboundStream stream = bench.peer.writer(type).attach(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
             receiver = bench.peer.accept(type, new ScriptedInbound(), config.streamTimeout(), DialNumber.NONE, QUIET);
             AckWriter.Output output = (bytes, completion) -> {
                 acks++;

@@ -5,8 +5,8 @@ import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.proposal;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ class SendQueueTest {
 
     @Test
     void shouldGiveUrgentMessagesFirstAndKeepOrderWithinAClass() {
-        SendQueue queue = new SendQueue(100, 100 * KIB, true);
+        SendQueue queue = queueOf(100, 100 * KIB, true);
         offer(queue, app(1));
         offer(queue, heartbeat(1));
         offer(queue, app(2));
@@ -54,7 +54,7 @@ class SendQueueTest {
 
     @Test
     void shouldRefuseAMessageWhenItHoldsItsLimitOfMessages() {
-        SendQueue queue = new SendQueue(3, 100 * KIB, false);
+        SendQueue queue = queueOf(3, 100 * KIB, false);
 
         assertThat(offer(queue, app(1))).isTrue();
         assertThat(offer(queue, app(2))).isTrue();
@@ -66,7 +66,7 @@ class SendQueueTest {
 
     @Test
     void shouldRefuseAMessageWhenItWouldHoldMoreThanItsLimitOfBytes() {
-        SendQueue queue = new SendQueue(100, 100 * KIB, false);
+        SendQueue queue = queueOf(100, 100 * KIB, false);
 
         assertThat(offer(queue, app(1, 60 * KIB))).isTrue();
         assertThat(offer(queue, app(2, 60 * KIB))).isFalse();
@@ -78,7 +78,7 @@ class SendQueueTest {
 
     @Test
     void shouldTakeMessagesAgainWhenSpaceIsGivenBack() {
-        SendQueue queue = new SendQueue(2, 100 * KIB, false);
+        SendQueue queue = queueOf(2, 100 * KIB, false);
         offer(queue, app(1, 90 * KIB));
         assertThat(offer(queue, app(2, 90 * KIB))).isFalse();
 
@@ -95,7 +95,7 @@ class SendQueueTest {
 
     @Test
     void shouldTakeAMessageAboveTheLimitOfBytesWhenNothingElseWaits() {
-        SendQueue queue = new SendQueue(100, 10 * KIB, false);
+        SendQueue queue = queueOf(100, 10 * KIB, false);
 
         assertThat(offer(queue, app(1, 20 * KIB))).isTrue();
         assertThat(offer(queue, app(2))).isFalse();
@@ -110,7 +110,7 @@ class SendQueueTest {
     @ParameterizedTest
     @CsvSource({"4096, 3072", "8, 6", "5, 3", "1, 1"})
     void shouldLeaveAQuarterOfTheMessagesToUrgentOnes(int limit, int bulkLimit) {
-        SendQueue queue = new SendQueue(limit, 1 << 30, true);
+        SendQueue queue = queueOf(limit, 1 << 30, true);
         int bulk = 0;
         while (offer(queue, app(bulk))) {
             bulk++;
@@ -126,7 +126,7 @@ class SendQueueTest {
 
     @Test
     void shouldLeaveAQuarterOfTheBytesToUrgentMessages() {
-        SendQueue queue = new SendQueue(1000, 64 * KIB, true);
+        SendQueue queue = queueOf(1000, 64 * KIB, true);
         for (int i = 0; i < 100; i++) {
             offer(queue, proposal(i, KIB));
         }
@@ -137,7 +137,7 @@ class SendQueueTest {
 
     @Test
     void shouldTakeAHeartbeatWhenABulkMessageAboveTheLimitWaits() {
-        SendQueue queue = new SendQueue(1000, 64 * KIB, true);
+        SendQueue queue = queueOf(1000, 64 * KIB, true);
         assertThat(offer(queue, proposal(1, 200 * KIB))).isTrue();
 
         assertThat(offer(queue, heartbeat(1))).isTrue();
@@ -149,7 +149,7 @@ class SendQueueTest {
 
     @Test
     void shouldNeverShowMoreThanItsLimitsWhenManyThreadsAreRefused() throws Exception {
-        SendQueue queue = new SendQueue(10, 64 * KIB, false);
+        SendQueue queue = queueOf(10, 64 * KIB, false);
         AtomicBoolean over = new AtomicBoolean();
         List<Future<?>> senders = new ArrayList<>();
         for (int sender = 0; sender < 3; sender++) {
@@ -176,7 +176,7 @@ class SendQueueTest {
 
     @Test
     void shouldTakeAHeartbeatWhenBulkIsBeingRefused() throws Exception {
-        SendQueue queue = new SendQueue(1000, 64 * KIB, true);
+        SendQueue queue = queueOf(1000, 64 * KIB, true);
         offer(queue, app(1, 20 * KIB));
         AtomicBoolean over = new AtomicBoolean();
         Future<?> burst = threads.submit(() -> {
@@ -231,7 +231,7 @@ class SendQueueTest {
         int lost = 0;
         long until = System.nanoTime() + RACING.toNanos();
         for (int i = 1; i <= rounds && System.nanoTime() < until; i++) {
-            SendQueue queue = new SendQueue(4096, 1 << 30, true);
+            SendQueue queue = queueOf(4096, 1 << 30, true);
             for (int k = 0; k < chunk; k++) {
                 offer(queue, HEARTBEAT);
             }
@@ -268,13 +268,13 @@ class SendQueueTest {
 
     @Test
     void shouldWaitForSpaceInOrderWhenToldTo() {
-        SendQueue queue = new SendQueue(1, 100 * KIB, false);
-        assertThat(offerWithBackpressure(queue, app(1)) == RaftCallback.TAKEN).isTrue();
+        SendQueue queue = queueOf(1, 100 * KIB, false);
+        assertThat(offerWithBackpressure(queue, app(1))).isCompleted();
         CompletableFuture<Void> second = offerWithBackpressure(queue, app(2)).toCompletableFuture();
         CompletableFuture<Void> third = offerWithBackpressure(queue, app(3)).toCompletableFuture();
         assertThat(queue.waiting()).isEqualTo(2);
 
-        assertThat(queue.poll()).isEqualTo(app(1));
+        assertThat(queue.poll()).isEqualTo(Envelope.of(app(1)));
         assertThat(second).isNotDone();
         queue.release();
         assertThat(second).isCompleted();
@@ -288,12 +288,12 @@ class SendQueueTest {
     }
 
     private static CompletionStage<Void> offerWithBackpressure(SendQueue queue, Message message) {
-        return queue.offerWithBackpressure(message, message.getSerializedSize(), MessageClass.BULK);
+        return queue.offerWithBackpressure(Envelope.of(message), message.getSerializedSize());
     }
 
     @Test
     void shouldLoseNoMessageWhenManyWaitForSpace() throws Exception {
-        SendQueue queue = new SendQueue(2, 100 * KIB, true);
+        SendQueue queue = queueOf(2, 100 * KIB, true);
         int senders = 4;
         int each = 20_000;
         long until = System.nanoTime() + RACING.toNanos();
@@ -302,7 +302,7 @@ class SendQueueTest {
             sent.add(threads.submit(() -> {
                 int count = 0;
                 while (count < each && System.nanoTime() < until) {
-                    queue.offerWithBackpressure(HEARTBEAT, HEARTBEAT.getSerializedSize(), MessageClass.URGENT)
+                    queue.offerWithBackpressure(Envelope.of(HEARTBEAT), HEARTBEAT.getSerializedSize())
                             .toCompletableFuture()
                             .join();
                     count++;
@@ -335,12 +335,34 @@ class SendQueueTest {
         assertThat(queue.messages()).isZero();
     }
 
+    static SendQueue queueOf(int maxMessages, long maxBytes, boolean reserveForUrgent) {
+        return new SendQueue(maxMessages, maxBytes, reserveForUrgent, new PeerFixture().scheduler, evicted -> {
+            throw new AssertionError(evicted);
+        });
+    }
+
     private static boolean offer(SendQueue queue, Message message) {
-        MessageClass messageClass = switch (message.getType()) {
-            case MsgApp, MsgProp -> MessageClass.BULK;
-            default -> MessageClass.URGENT;
-        };
-        return queue.offer(message, message.getSerializedSize(), messageClass);
+        return queue.offer(Envelope.of(message), message.getSerializedSize());
+    }
+
+    @Test
+    void shouldLetGroupsAndBulkTakeTurnsBehindUrgentMessages() {
+        SendQueue queue = queueOf(100, 100 * KIB, true);
+        for (int i = 1; i <= 2; i++) {
+            offer(queue, app(i));
+            queue.offer(new Envelope(PeerBench.ID, 7, app(i)), app(i).getSerializedSize());
+        }
+        offer(queue, HEARTBEAT);
+
+        List<String> order = new ArrayList<>();
+        for (Envelope next = queue.poll(); next != null; next = queue.poll()) {
+            assertThat(queue.messages()).isEqualTo(5 - order.size());
+            order.add(next.message().getType() + " " + next.group());
+            queue.release();
+        }
+
+        assertThat(order).containsExactly("MsgHeartbeat 0", "MsgApp 7", "MsgApp 0", "MsgApp 7", "MsgApp 0");
+        assertThat(queue.bytes()).isZero();
     }
 
     private static int pollCount(SendQueue queue) {
@@ -353,8 +375,8 @@ class SendQueueTest {
 
     private static List<Message> pollAll(SendQueue queue) {
         List<Message> all = new ArrayList<>();
-        for (Message next = queue.poll(); next != null; next = queue.poll()) {
-            all.add(next);
+        for (Envelope next = queue.poll(); next != null; next = queue.poll()) {
+            all.add(next.message());
         }
         queue.release();
         return all;
@@ -362,15 +384,15 @@ class SendQueueTest {
 
     @Test
     void shouldTakeAnUrgentMessageAtOnceWhenBulkWaitsForSpace() {
-        SendQueue queue = new SendQueue(100, 100 * KIB, true);
+        SendQueue queue = queueOf(100, 100 * KIB, true);
         offer(queue, LARGE);
-        CompletionStage<Void> bulk = queue.offerWithBackpressure(LARGE, LARGE.getSerializedSize(), MessageClass.BULK);
+        CompletionStage<Void> bulk = queue.offerWithBackpressure(Envelope.of(LARGE), LARGE.getSerializedSize());
 
         CompletionStage<Void> urgent =
-                queue.offerWithBackpressure(HEARTBEAT, HEARTBEAT.getSerializedSize(), MessageClass.URGENT);
+                queue.offerWithBackpressure(Envelope.of(HEARTBEAT), HEARTBEAT.getSerializedSize());
 
         assertThat(urgent).isCompleted();
         assertThat(bulk).isNotDone();
-        assertThat(queue.poll()).isSameAs(HEARTBEAT);
+        assertThat(queue.poll()).isEqualTo(Envelope.of(HEARTBEAT));
     }
 }

@@ -70,7 +70,7 @@ class StreamWriterDrainTest {
         bench.send(heartbeat(3));
 
         assertThat(sink.writes()).hasSize(1);
-        assertThat(bench.queue.messages()).isEqualTo(2);
+        assertThat(bench.writer.status().queuedMessages()).isEqualTo(2);
         assertThat(bench.fixture.executor.pending()).isZero();
     }
 
@@ -120,8 +120,8 @@ class StreamWriterDrainTest {
         bench.fixture.executor.runAll();
 
         assertWritten(sink, backlog);
-        assertThat(bench.queue.messages()).isZero();
-        assertThat(bench.queue.bytes()).isZero();
+        assertThat(bench.writer.status().queuedMessages()).isZero();
+        assertThat(bench.writer.status().queuedBytes()).isZero();
     }
 
     @Test

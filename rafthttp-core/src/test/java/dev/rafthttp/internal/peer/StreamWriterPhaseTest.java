@@ -49,8 +49,8 @@ class StreamWriterPhaseTest {
                 .containsExactly(
                         new Drop(heartbeat(1), DropReason.STREAM_LOST), new Drop(app(1), DropReason.STREAM_LOST));
         assertThat(bench.writer.isUsable()).isFalse();
-        assertThat(bench.queue.messages()).isZero();
-        assertThat(bench.queue.bytes()).isZero();
+        assertThat(bench.writer.status().queuedMessages()).isZero();
+        assertThat(bench.writer.status().queuedBytes()).isZero();
     }
 
     @Test
@@ -199,7 +199,7 @@ class StreamWriterPhaseTest {
         assertThat(bench.drops).containsExactly(new Drop(heartbeat(2), DropReason.CLOSED));
         assertThat(bench.writer.isAttached()).isFalse();
         assertThat(bench.writer.isUsable()).isFalse();
-        assertThat(bench.queue.messages()).isZero();
+        assertThat(bench.writer.status().queuedMessages()).isZero();
     }
 
     @Test
@@ -320,7 +320,7 @@ class StreamWriterPhaseTest {
         assertThat(sink.closeCause()).hasMessage("no space for MsgHeartbeat");
         assertWritten(newer, heartbeat(2));
         assertThat(bench.account().inDoubt()).isEqualTo(1);
-        assertThat(bench.queue.messages()).isZero();
+        assertThat(bench.writer.status().queuedMessages()).isZero();
     }
 
     /** Attaches a stream, and leaves a drain of {@code heartbeat(2)} to the executor. */

@@ -60,7 +60,7 @@ class StreamWriterPullTest {
 
         assertThat(bench.writer.isUsable()).isFalse();
         assertThat(bench.drops).containsExactly(new Drop(app(1), DropReason.STREAM_LOST));
-        assertThat(bench.queue.messages()).isZero();
+        assertThat(bench.writer.status().queuedMessages()).isZero();
     }
 
     @Test

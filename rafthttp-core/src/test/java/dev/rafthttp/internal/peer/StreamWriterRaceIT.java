@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.RecordingCallback;
@@ -9,7 +10,6 @@ import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
@@ -57,7 +57,7 @@ class StreamWriterRaceIT {
             atOnce(
                     () -> writer.attach(one, new MessageEncoder(), true),
                     () -> writer.attach(two, new MessageEncoder(), true));
-            writer.offer(message, message.getSerializedSize(), MessageClass.URGENT);
+            writer.offer(Envelope.of(message), message.getSerializedSize());
             writer.flush();
 
             ScriptedSink kept = one.closeCause() == null ? one : two;
@@ -107,7 +107,6 @@ class StreamWriterRaceIT {
         return new StreamWriter(
                 StreamType.MESSAGE,
                 true,
-                new SendQueue(4096, 64 << 20, true),
                 PeerFixture.environment(scheduler, Runnable::run),
                 new Mailbox(Runnable::run),
                 new RecordingStats(new RecordingCallback(), TransportListener.NONE, scheduler, Runnable::run) {

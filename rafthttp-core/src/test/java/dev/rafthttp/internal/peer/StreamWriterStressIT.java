@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -20,7 +21,6 @@ import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.PeerStats;
@@ -66,12 +66,10 @@ class StreamWriterStressIT {
     private final ExecutorService network = Executors.newFixedThreadPool(2);
     private final SystemScheduler scheduler = new SystemScheduler("stress-scheduler");
     private final CountingStats stats = new CountingStats(scheduler);
-    private final SendQueue queue = new SendQueue(4096, 64 << 20, true);
     private final PeerEnvironment environment = PeerFixture.environment(scheduler, threads);
     private final StreamWriter writer = new StreamWriter(
             StreamType.MESSAGE,
             true,
-            queue,
             environment,
             new Mailbox(environment.writeScheduler()::executeUrgent),
             stats);
@@ -112,13 +110,13 @@ class StreamWriterStressIT {
         }
 
         attach(new RandomSink(seeds.split(), 0));
-        await().atMost(PATIENCE).until(() -> queue.messages() == 0);
+        await().atMost(PATIENCE).until(() -> writer.status().queuedMessages() == 0);
         writer.close(new PeerUnreachableException("the test is over"));
         await().atMost(PATIENCE).until(() -> !writer.isUsable() && isSettled());
 
         stats.assertEveryMessageAccountedFor(SENDERS * MESSAGES_A_SENDER);
         assertThat(stats.count(Fate.WRITTEN)).as("messages written").isPositive();
-        assertThat(queue.bytes()).as("bytes queued").isZero();
+        assertThat(writer.status().queuedBytes()).as("bytes queued").isZero();
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -167,7 +165,7 @@ class StreamWriterStressIT {
             message.addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[300_000])));
         }
         Message built = message.build();
-        if (!writer.offer(built, built.getSerializedSize(), urgent ? MessageClass.URGENT : MessageClass.BULK)) {
+        if (!writer.offer(Envelope.of(built), built.getSerializedSize())) {
             stats.settle(built, Fate.REJECTED);
             Thread.yield();
         }
@@ -226,7 +224,7 @@ class StreamWriterStressIT {
         private volatile @Nullable RandomSink lastSink;
 
         // Guarded by this.
-        private final int[][] lastWritten = new int[SENDERS][MessageClass.values().length];
+        private final int[][] lastWritten = new int[SENDERS][2];
 
         CountingStats(Scheduler scheduler) {
             super(
@@ -255,8 +253,7 @@ class StreamWriterStressIT {
         synchronized void written(Message message) {
             settle(message, Fate.WRITTEN);
             int[] last = lastWritten[(int) message.getTerm()];
-            int messageClass =
-                    (message.getType() == MessageType.MsgHeartbeat ? MessageClass.URGENT : MessageClass.BULK).ordinal();
+            int messageClass = message.getType() == MessageType.MsgHeartbeat ? 0 : 1;
             int number = (int) message.getIndex();
             if (number <= last[messageClass]) {
                 violations.add(TestMessages.label(message) + " of sender " + message.getTerm() + " came after "
@@ -293,7 +290,7 @@ class StreamWriterStressIT {
         }
 
         @Override
-        public void dropped(Lane lane, Message message, DropReason reason) {
+        public void dropped(Lane lane, long group, Message message, DropReason reason) {
             settle(message, Fate.DROPPED);
         }
     }

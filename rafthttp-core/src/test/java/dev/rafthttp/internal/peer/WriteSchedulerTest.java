@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedPoster;
@@ -86,8 +87,8 @@ class WriteSchedulerTest {
             sinks.add(sink);
         }
 
-        peers.forEach(peer -> peer.send(heartbeat(1)));
-        peers.forEach(peer -> peer.send(heartbeat(2)));
+        peers.forEach(peer -> peer.send(Envelope.of(heartbeat(1))));
+        peers.forEach(peer -> peer.send(Envelope.of(heartbeat(2))));
         List<Integer> bySender =
                 sinks.stream().map(sink -> sink.writes().size()).toList();
         fixture.executor.runAll();

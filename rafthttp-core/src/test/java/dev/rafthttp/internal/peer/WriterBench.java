@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.fixture.PeerFixture;
@@ -14,8 +15,6 @@ import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.StreamType;
@@ -31,7 +30,6 @@ public final class WriterBench {
 
     public final PeerFixture fixture = new PeerFixture();
     public final RecordingStats stats;
-    public final SendQueue queue;
     public final StreamWriter writer;
     public final List<String> events;
     public final List<Drop> drops;
@@ -61,12 +59,9 @@ public final class WriterBench {
         events = stats.events;
         drops = stats.drops;
         PeerEnvironment environment = fixture.environment(changes);
-        TransportConfig config = environment.config();
-        queue = new SendQueue(config.queueMessages(), config.queueBytes(), true);
         writer = new StreamWriter(
                 StreamType.MESSAGE,
                 dialled,
-                queue,
                 environment,
                 new Mailbox(environment.writeScheduler()::executeUrgent),
                 stats);
@@ -93,11 +88,7 @@ public final class WriterBench {
     }
 
     public boolean offer(Message message) {
-        MessageClass messageClass = switch (message.getType()) {
-            case MsgApp, MsgProp -> MessageClass.BULK;
-            default -> MessageClass.URGENT;
-        };
-        boolean isQueued = writer.offer(message, message.getSerializedSize(), messageClass);
+        boolean isQueued = writer.offer(Envelope.of(message), message.getSerializedSize());
         writer.flush();
         return isQueued;
     }

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.simulation;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -56,6 +57,7 @@ final class Checker {
 
     private final Map<Order, Integer> last = new HashMap<>();
     private final Map<List<Object>, Long> nextIndex = new HashMap<>();
+    private final Map<List<MemberId>, AtomicInteger> droppedFromBacklogs = new HashMap<>();
     private final Set<Link> changed = new LinkedHashSet<>();
     private final Set<String> seen = new HashSet<>();
 
@@ -108,7 +110,7 @@ final class Checker {
             }
         }
         Message built = message.build();
-        Lane lane = group == Envelope.NO_GROUP ? link.peer.laneOf(built) : Lane.inGroup(built.getType());
+        Lane lane = link.peer.laneOf(new Envelope(link.to, group, built));
         sent.add(new Sent(built, group, link, sender, lane, new AtomicInteger(1)));
         return built;
     }
@@ -175,6 +177,11 @@ final class Checker {
         Sent given = sent.get(number);
         return LogText.typeIn(given.group, given.message.getType()) + " number " + number + " from member "
                 + given.link.owner.id + " to " + given.link.to;
+    }
+
+    /** How many messages of a sender a receiver has acknowledged, and then dropped and counted itself. */
+    AtomicInteger droppedFromBacklog(MemberId sender, MemberId receiver) {
+        return droppedFromBacklogs.computeIfAbsent(List.of(sender, receiver), any -> new AtomicInteger());
     }
 
     /** A link has to be checked after this step. */

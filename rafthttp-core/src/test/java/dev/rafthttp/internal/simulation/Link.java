@@ -81,9 +81,9 @@ final class Link implements PeerListener {
     void send(Message message, boolean flush) {
         offered(message);
         if (flush) {
-            peer.send(message);
+            peer.send(Envelope.of(message));
         } else {
-            peer.enqueue(message);
+            peer.enqueue(Envelope.of(message));
         }
     }
 
@@ -101,7 +101,7 @@ final class Link implements PeerListener {
         if (!waitsForSpace) {
             waitsForSpace = true;
             Message message = next.get();
-            peer.sendWithBackpressure(message).thenRun(() -> {
+            peer.sendWithBackpressure(Envelope.of(message)).thenRun(() -> {
                 waitsForSpace = false;
                 offered(message);
             });
@@ -156,6 +156,14 @@ final class Link implements PeerListener {
     @Override
     public void droppedReceived(Lane lane, MessageType type, DropReason reason) {
         checker.saw("received, " + reason.label());
+    }
+
+    @Override
+    public void droppedReceived(Lane lane, long group, MessageType type, DropReason reason) {
+        droppedReceived(lane, type, reason);
+        if (reason == DropReason.BACKLOG_FULL || reason == DropReason.CLOSED) {
+            checker.droppedFromBacklog(to, owner.id).addAndGet(countOf(type));
+        }
     }
 
     @Override
@@ -248,7 +256,9 @@ final class Link implements PeerListener {
         // etcd's dialect confirms nothing, so what is lost on its streams is not counted.
         if (peer.dialect() == Dialect.PUSH) {
             require(sent == settled, "sent is not delivered + refused + in doubt");
-            require(unexplained <= inDoubt, "a message is lost that is neither dropped nor in doubt");
+            require(
+                    unexplained <= inDoubt + checker.droppedFromBacklog(owner.id, to).get(),
+                    "a message is lost that is neither dropped nor in doubt");
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.simulation;
 
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
@@ -23,7 +24,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +49,9 @@ final class Member implements RaftCallback {
 
     /** When Raft was told that a peer is unreachable. */
     final List<Long> unreachable = new ArrayList<>();
+
+    /** The groups that were told of drops. */
+    final Set<Long> droppedGroups = new TreeSet<>();
 
     final SnapshotScheduler snapshotScheduler;
 
@@ -190,6 +196,12 @@ final class Member implements RaftCallback {
     @Override
     public void reportUnreachable(MemberId peer) {
         unreachable.add(world.now());
+    }
+
+    @Override
+    public void reportDropped(MemberId peer, long group, DropReason reason) {
+        droppedGroups.add(group);
+        checker.saw("reported " + reason.label());
     }
 
     @Override

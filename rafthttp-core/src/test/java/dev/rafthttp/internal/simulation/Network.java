@@ -234,9 +234,13 @@ final class Network {
         if (!hasGroups && world.chance(4)) {
             offered.remove(Protocol.FULL_ACKS);
         }
-        Extensions picked = Extensions.pick(reader.config, world.chance(3), hasGroups, offered::contains);
+        Extensions picked = Extensions.pick(reader.config, world.chance(3), offered::contains);
         world.require(offer.retain(tokens(picked)::contains).equals(picked), () -> "the writer does not use " + picked);
         tokens(picked).forEach(checker::saw);
+        Peer atWriter = writer.peer(reader.id);
+        if (atWriter != null) {
+            atWriter.limitsAnnounced(Objects.requireNonNull(reader.peer(writer.id)).ownLimits());
+        }
         return picked;
     }
 
@@ -535,6 +539,7 @@ final class Network {
                 near().pause();
                 turn.thenRun(this::accept);
             });
+            reader.limitsAnnounced(peer.ownLimits());
             reader.attach(type, far, false);
         }
 

@@ -8,12 +8,13 @@ import ch.qos.logback.core.AppenderBase;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.snapshot.Uploads;
-import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Seed;
 import java.time.Duration;
@@ -189,6 +190,9 @@ final class Simulation {
         withFaults();
         recover();
         withoutFaults();
+        if (hasGroups) {
+            withMisbehavingGroup();
+        }
         if (hasSnapshots) {
             snapshotWithoutFaults();
         }
@@ -204,8 +208,8 @@ final class Simulation {
                 .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
                 .pipeline(1 + world.random.nextInt(4), 8)
                 .checksums(world.anyOf(List.of(Checksums.values())))
-                .groups(true)
-                .maxMessageBytes(1 << 20)
+                .groups(hasGroups)
+                .maxMessageBytes(world.anyOf(List.of(1 << 20, 1 << 20, 140 << 10)))
                 .maxPostBytes(128 << 10)
                 .snapshotTimeout(Duration.ofMillis(2_400))
                 .snapshotRate(anySnapshotRate())
@@ -324,7 +328,7 @@ final class Simulation {
             }
         }
         if (how == 1) {
-            link.peer.flush(MessageType.MsgApp);
+            link.peer.flush(new Envelope(link.to, Envelope.NO_GROUP, TestMessages.app(1)));
         }
     }
 
@@ -471,6 +475,46 @@ final class Simulation {
         members.forEach(member -> member.stall.complete(null));
         pass(hasGroups ? 300 * World.MILLIS : 0);
         checker.requireArrived(first);
+    }
+
+    /** A group harms only itself: one stalls, floods and sends messages that are too large, beside two healthy ones. */
+    private void withMisbehavingGroup() {
+        Member sender = world.anyOf(members);
+        Link link = world.anyOf(sender.links());
+        Member receiver = member(link.to);
+        // The smallest budget cannot hold the largest blocks, whoever fills them.
+        if (link.peer.dialect() != Dialect.PUSH || receiver.received.maxBytes() < 1 << 20) {
+            return;
+        }
+        int first = checker.nextNumber();
+        long lostStreams = link.lostStreams;
+        sender.unreachable.clear();
+        sender.droppedGroups.clear();
+        receiver.stall = new CompletableFuture<>();
+        for (int round = 0; round < 3; round++) {
+            for (int i = 0; i < 40; i++) {
+                link.send(checker.newEnvelopes(link, Member.STALLED_GROUP, i == 0 ? 190 << 10 : 6_000));
+                if (i % 10 == 9) {
+                    link.send(checker.newEnvelopes(link, 2 + i / 10 % 2, 3_000));
+                }
+            }
+            if (world.chance(3)) {
+                renew(sender);
+            }
+            pass(400 * World.MILLIS);
+            checker.requireArrived(first, group -> group != Member.STALLED_GROUP);
+            world.failIfViolated();
+        }
+        receiver.stall.complete(null);
+        pass(300 * World.MILLIS);
+        world.require(link.lostStreams == lostStreams, () -> "a group has cost its peer a stream: " + link.peer);
+        world.require(sender.unreachable.isEmpty(), () -> "a group has made its peer unreachable: " + link.peer);
+        world.require(
+                Set.of(Member.STALLED_GROUP).containsAll(sender.droppedGroups),
+                () -> "drops were reported to groups " + sender.droppedGroups);
+        if (sender.droppedGroups.isEmpty()) {
+            checker.requireArrived(first);
+        }
     }
 
     /**

@@ -6,7 +6,6 @@ import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.peer.BatchReceiver;
-import dev.rafthttp.internal.peer.GroupWindow;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -126,14 +125,14 @@ final class BatchPost implements ContentReader.Sink {
                     HttpServletResponse response = (HttpServletResponse) exchange.getResponse();
                     response.setHeader(
                             Protocol.ACK, ack.delivered() + " " + ack.refused() + " " + ack.linkHeartbeats());
-                    GroupWindow groups = ack.groups();
-                    int consumed = groups == null ? HttpServletResponse.SC_NO_CONTENT : HttpServletResponse.SC_OK;
+                    boolean hasBody = !ack.droppedGroups().isEmpty();
+                    int consumed = hasBody ? HttpServletResponse.SC_OK : HttpServletResponse.SC_NO_CONTENT;
                     response.setStatus(result.isConsumed() ? consumed : HttpServletResponse.SC_ACCEPTED);
-                    if (groups == null) {
+                    if (!hasBody) {
                         Exchanges.complete(exchange);
                     } else {
                         response.setContentType(Protocol.OCTETS);
-                        Exchanges.respond(exchange, groups.encode(null), () -> Exchanges.complete(exchange));
+                        Exchanges.respond(exchange, ack.encodeGroups(), () -> Exchanges.complete(exchange));
                     }
                 });
             }

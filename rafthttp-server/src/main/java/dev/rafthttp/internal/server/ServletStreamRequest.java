@@ -8,6 +8,7 @@ import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
@@ -110,7 +111,7 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             log("peer {} at {} opened its {} stream{}");
             response().setContentType(Protocol.OCTETS);
-            name(extensions);
+            announce(extensions);
             Proxies.omitContinueForHaproxy(core, Exchanges.response(exchange));
             if (Proxies.hasPassedOne(core.getHeaders())) {
                 response().setHeader(Protocol.PROXIED, "true");
@@ -129,7 +130,7 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             Extensions extensions = extensions();
             BatchReceiver stream = peer.acceptBatches(type, id, DialNumber.of(core.getHeaders()::get), extensions);
-            name(extensions);
+            announce(extensions);
             log("peer {} at {} opened its {} stream as a series of posts{}");
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
@@ -142,12 +143,12 @@ final class ServletStreamRequest implements StreamRequest {
         return Extensions.pick(
                 environment.config(),
                 connection.isSecure(),
-                environment.config().groups(),
                 token -> core.getHeaders().contains(Protocol.EXTENSIONS, token));
     }
 
-    private void name(Extensions extensions) {
+    private void announce(Extensions extensions) {
         extensions.header().ifPresent(tokens -> response().setHeader(Protocol.EXTENSIONS, tokens));
+        peer.ownLimits().writeTo(response()::setHeader, extensions);
     }
 
     /** The response's body carries this member's messages. */
@@ -156,6 +157,7 @@ final class ServletStreamRequest implements StreamRequest {
         response()
                 .setHeader(
                         Protocol.SERVER_VERSION, environment.announcedVersion().toString());
+        peer.limitsAnnounced(StreamLimits.parse(core.getHeaders()::get));
         OutboundPullStream sink = new OutboundPullStream(exchange, Exchanges.response(exchange), cutter);
         // WIRE: the peer waits for the headers, which must not wait for the first frame. If they cannot be written, the
         // stream's first write fails too, and closes it in the usual way.

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
@@ -213,8 +214,8 @@ class CoupledStreamTest {
         request.accept();
 
         await().until(() -> {
-            peer().send(new Frames(StreamType.MESSAGE)
-                    .message(1).toBuilder().setTo(ReceivingMember.PEER.value()).build());
+            peer().send(Envelope.of(new Frames(StreamType.MESSAGE)
+                    .message(1).toBuilder().setTo(ReceivingMember.PEER.value()).build()));
             return coupler.events.contains("closed message OUTBOUND");
         });
         awaitEvents("requested message OUTBOUND", "opened message OUTBOUND", "closed message OUTBOUND");

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -59,7 +60,7 @@ class OutboundLeakIT {
             Peer reader = Objects.requireNonNull(member.peers.get(ReceivingMember.PEER));
             // The headers of the response come a moment before.
             await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> reader.isAttached(type));
-            reader.send(message);
+            reader.send(Envelope.of(message));
             switch (cycle % 3) {
                 case 0 -> peer.readBytes(1);
                 case 1 -> {

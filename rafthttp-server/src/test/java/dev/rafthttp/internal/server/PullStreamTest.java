@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -156,7 +157,7 @@ class PullStreamTest {
             await().until(() ->
                     Objects.requireNonNull(to.status().lanes().get(Lane.MSGAPP)).attached());
 
-            golden.messages().forEach(to::send);
+            golden.messages().forEach(each -> to.send(new Envelope(to.id(), Envelope.NO_GROUP, each)));
 
             assertThat(peer.readBytes(golden.bytes().length)).isEqualTo(golden.bytes());
         }
@@ -176,7 +177,7 @@ class PullStreamTest {
         try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MESSAGE)) {
             awaitAttached(StreamType.MESSAGE);
 
-            golden.forEach(peer()::send);
+            golden.forEach(this::send);
 
             byte[] expected = frames(golden);
             assertThat(reader.readBytes(expected.length)).isEqualTo(expected);
@@ -213,16 +214,16 @@ class PullStreamTest {
                 ScriptedPeer otherLane = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MESSAGE);
             awaitAttached(StreamType.MSGAPP);
-            peer().send(heartbeat(1));
+            send(heartbeat(1));
             assertThat(older.readBytes(frames(heartbeat(1)).length)).isEqualTo(frames(heartbeat(1)));
             try (ScriptedPeer newer = ScriptedPeer.onPull(member, StreamType.MESSAGE)) {
                 assertThat(older.isCut()).isTrue();
                 awaitAttached(StreamType.MESSAGE);
 
-                peer().send(heartbeat(2));
+                send(heartbeat(2));
 
                 assertThat(newer.readBytes(frames(heartbeat(2)).length)).isEqualTo(frames(heartbeat(2)));
-                peer().send(app(1, 8));
+                send(app(1, 8));
                 assertThat(otherLane.readBytes(1)).as("a whole message").containsExactly(2);
             }
         }
@@ -233,8 +234,8 @@ class PullStreamTest {
         for (int stream = 0; stream < 2; stream++) {
             try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
                 awaitAttached(StreamType.MSGAPP);
-                peer().send(app(1, 8));
-                peer().send(app(2, 8));
+                send(app(1, 8));
+                send(app(2, 8));
 
                 assertThat(reader.readBytes(1)).as("a whole message").containsExactly(2);
                 int length = (int) ByteBuffer.wrap(reader.readBytes(Long.BYTES)).getLong();
@@ -243,7 +244,7 @@ class PullStreamTest {
             }
             await().until(() -> {
                 // Only a write shows that nobody reads the stream any more.
-                peer().send(app(9, 8));
+                send(app(9, 8));
                 return !status(Lane.MSGAPP).attached();
             });
         }
@@ -259,7 +260,7 @@ class PullStreamTest {
             // More than the sockets' buffers and the queue hold.
             long index = 0;
             for (; index < 1_000; index++) {
-                peer().send(app(index, 256 << 10));
+                send(app(index, 256 << 10));
                 assertThat(status(Lane.MSGAPP).queuedBytes()).isLessThanOrEqualTo(8L << 20);
                 assertThat(status(Lane.MSGAPP).queuedMessages()).isLessThanOrEqualTo(100);
             }
@@ -331,8 +332,8 @@ class PullStreamTest {
             assertThat(msgApps.isCut()).isTrue();
         }
         await().until(() -> {
-            peer().send(heartbeat(1));
-            peer().send(app(1, 8));
+            send(heartbeat(1));
+            send(app(1, 8));
             return !status(Lane.MESSAGE).attached() && !status(Lane.MSGAPP).attached();
         });
     }
@@ -343,7 +344,7 @@ class PullStreamTest {
         awaitAttached(StreamType.MESSAGE);
         reader.close();
         await().until(() -> {
-            peer().send(heartbeat(1));
+            send(heartbeat(1));
             return !status(Lane.MESSAGE).attached();
         });
         await().until(() -> member.connections() == 0);
@@ -355,7 +356,7 @@ class PullStreamTest {
         try (ScriptedPeer reader = ScriptedPeer.onPull(member, StreamType.MSGAPP)) {
             awaitAttached(StreamType.MSGAPP);
 
-            peer().send(large);
+            send(large);
 
             assertThat(reader.readBytes(1)).containsExactly(2);
             int length = (int) ByteBuffer.wrap(reader.readBytes(Long.BYTES)).getLong();
@@ -379,11 +380,15 @@ class PullStreamTest {
             assertThat(reader.readHeaders().status()).isEqualTo(200);
             awaitAttached(StreamType.MESSAGE);
 
-            peer().send(heartbeat(1));
+            send(heartbeat(1));
 
             assertThat(reader.readBytes(frames(heartbeat(1)).length)).isEqualTo(frames(heartbeat(1)));
         } finally {
             LifeCycle.stop(server);
         }
+    }
+
+    private void send(Message message) {
+        peer().send(new Envelope(peer().id(), Envelope.NO_GROUP, message));
     }
 }

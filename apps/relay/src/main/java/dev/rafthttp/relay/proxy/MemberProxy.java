@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
@@ -220,7 +221,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Sends a message of the member that it proxies. The stage waits for capacity in the lane. */
     CompletionStage<Void> send(Message message) {
-        return transport.streams().sendWithBackpressure(message);
+        return transport.streams().sendWithBackpressure(Envelope.of(message));
     }
 
     /** Sends the snapshots of the member that it proxies. */

@@ -9,7 +9,6 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
@@ -90,12 +89,12 @@ class CouplingsTest {
         }
 
         @Override
-        public boolean offer(Message message) {
-            return false;
+        public void backlogFull(Envelope received) {
+            throw new AssertionError("nothing is received");
         }
 
         @Override
-        public CompletionStage<Void> sendWithBackpressure(Message message) {
+        public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
             throw new AssertionError("nothing is sent");
         }
 

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Any thread. Whoever sets {@link #posting} owns the next post.
  */
-public final class CallbackPoster implements NodeLink, NodeInbox.Consumer {
+public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(CallbackPoster.class);
 
     /** The usual heartbeat interval, so that a node that returns does not time out. */

@@ -92,14 +92,6 @@ public final class NodeFaults {
         }
 
         @Override
-        public boolean offer(Message message) {
-            Envelope envelope = Routed.of(message).toEnvelope();
-            boolean isQueued = enqueue(envelope);
-            flush(envelope);
-            return isQueued;
-        }
-
-        @Override
         public boolean enqueue(Envelope envelope) {
             Routed routed = Routed.sentBy(member, envelope);
             MessagePath toPeer = new NodePath(Direction.OUTBOUND, routed, () -> {
@@ -123,8 +115,13 @@ public final class NodeFaults {
         }
 
         @Override
-        public CompletionStage<Void> sendWithBackpressure(Message message) {
-            return streams.sendWithBackpressure(message);
+        public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
+            return streams.sendWithBackpressure(envelope);
+        }
+
+        @Override
+        public void backlogFull(Envelope received) {
+            streams.backlogFull(received);
         }
 
         @Override

@@ -1,33 +1,32 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.support.FairQueue;
 import dev.rafthttp.support.Messages;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 
 /**
- * Received messages that wait for the node. Bounded in number and in bytes. While the inbox is full, one more message
- * of each stream and post may wait for capacity, and that stream or post is not read. This backpressures the peer. So nothing
- * is dropped here, memory does not grow, and no thread waits.
+ * Received messages that wait for the node, in a {@link FairQueue}. So a peer or group that sends more than the node
+ * reads does not delay the others, and data does not delay heartbeats.
  *
- * <p>A peer that sends more than the node reads does not delay the others (ADR 39). Nor does its data delay its own
- * heartbeats: each peer has one queue for MsgApp and MsgProp, and one for its urgent messages. Within a queue messages stay in
- * order. Data leaves a quarter of the inbox to urgent messages. The queues take turns, and each gives the node the same number of bytes. This is start-time
- * fair queueing (Goyal, Vin and Cheng, SIGCOMM 1996).
+ * <p>Messages of no group are never dropped. While they fill the inbox, one more message of each stream and post may
+ * wait for capacity, and that stream or post is not read. Data leaves a quarter of the inbox to urgent messages.
  *
- * <p>Each group has such queues of its own, and backpressure holds only that group. A round of heartbeats of all groups must fit, so
- * their messages are bounded in number only per queue. A queue may take as many bytes as stay free, as in the transport: a flood
- * leaves half of the inbox to the other groups.
+ * <p>Groups have the same bounds again, and never hold a stream. What does not fit is dropped from the largest backlog.
  *
  * <p>Any thread may put; one consumer at a time takes. Guarded by its own lock, which is not held while the consumer is
  * called, or while a stage is completed.
@@ -36,32 +35,29 @@ public final class NodeInbox {
     /** As many as in a lane of the transport. Raft never has that many messages under way to one member. */
     static final int MAX_MESSAGES = 4096;
 
-    /** What a message of a group counts beside its size: its objects, and those of a queue, which it may have for itself. */
-    private static final int GROUP_MESSAGE_BYTES = 256;
-
     private final int maxMessages;
     private final long maxBytes;
 
-    /** A queue is kept until its turn comes while it is empty. So a peer gains nothing by sending one message at a time. */
-    private final Map<PeerQueue.Flow, PeerQueue> queues = new HashMap<>();
+    private final Consumer<Envelope> dropped;
 
-    /** The same queues, the one that is due first at the head. */
-    private final PriorityQueue<PeerQueue> turns = new PriorityQueue<>(Comparator.comparingLong(PeerQueue::turn));
+    /** Also has the messages that are backpressured, so that they have their turn. */
+    private final FairQueue queue;
 
-    /** The turn of the message that was taken last. A new queue begins here, and so it is due at once. */
-    private long turn;
+    /** Has the sources that have messages in the queue. */
+    private final Map<Source, Share> shares = new HashMap<>();
 
-    private int queuesOfNoGroup;
+    // Of no group, and admitted.
     private int messages;
-    private int messagesInGroups;
-    private int backpressured;
     private long bytes;
+
+    private int backpressured;
+    private int messagesInGroups;
     private boolean closed;
     private long taken;
     private long inDoubt;
     private long rejected;
 
-    private volatile Consumer consumer = () -> {};
+    private volatile Listener consumer = () -> {};
 
     /**
      * The status of the inbox.
@@ -75,8 +71,30 @@ public final class NodeInbox {
      */
     public record Status(int messages, long bytes, int backpressured, long taken, long inDoubt, long rejected) {}
 
+    /** The messages of no group that stay in order among themselves. */
+    private record Source(MemberId peer, boolean isData) {
+        static Source of(Envelope envelope) {
+            return new Source(envelope.peer(), Lane.inGroup(envelope.message().getType()) == Lane.MSGAPP);
+        }
+
+        /** The part of a bound that this source may fill. */
+        long partOf(long bound) {
+            return isData ? bound - bound / 4 : bound;
+        }
+    }
+
+    /** What a source has in the queue: first the messages that are admitted, then those that are backpressured. */
+    private static final class Share {
+        private final Queue<Backpressured> backpressured = new ArrayDeque<>(0);
+        private int messages;
+        private long bytes;
+    }
+
+    /** @param admitted the stage for which the message's stream or post waits */
+    private record Backpressured(int weight, CompletableFuture<Void> admitted) {}
+
     /** Takes the messages. */
-    interface Consumer {
+    interface Listener {
         /** A message waits. Called on the thread that brought it. Must not block. */
         void signal();
     }
@@ -93,85 +111,80 @@ public final class NodeInbox {
      * An inbox for {@link #MAX_MESSAGES} messages.
      *
      * @param maxBytes how many bytes may wait, 1 or more
+     * @param dropped gets the messages of groups that do not fit, without the lock
      */
-    public NodeInbox(long maxBytes) {
-        this(MAX_MESSAGES, maxBytes);
+    public NodeInbox(long maxBytes, Consumer<Envelope> dropped) {
+        this(MAX_MESSAGES, maxBytes, dropped);
     }
 
-    NodeInbox(int maxMessages, long maxBytes) {
+    NodeInbox(int maxMessages, long maxBytes, Consumer<Envelope> dropped) {
+        this.queue = new FairQueue(maxMessages, maxBytes, System::nanoTime);
+        this.dropped = dropped;
         this.maxMessages = maxMessages;
         this.maxBytes = maxBytes;
     }
 
     /**
-     * Adds a message, after the earlier ones of its peer, group and class. A message that is larger than the bound is accepted when nothing
-     * else waits. Does not block.
+     * Adds a message, after the earlier ones of its peer, group and class. A message that is larger than the bound is
+     * accepted when nothing else waits. Does not block.
      *
      * @param envelope has the peer whose stream or post brought the message
-     * @return {@link RaftCallback#TAKEN} if there was capacity. Otherwise a stage that is completed when there is, or when
-     *     the message is taken, on the thread that takes messages
+     * @return {@link RaftCallback#TAKEN} unless the message is backpressured. Otherwise a stage that is completed when
+     *     there is capacity or the message is taken, on the thread that takes messages
      * @throws RejectedExecutionException if the sidecar is closing. The stage is then completed with the same exception
      */
     public CompletionStage<Void> put(Envelope envelope) {
-        int weight = Messages.weight(envelope.message());
+        List<Envelope> lost = new ArrayList<>();
+        CompletionStage<Void> admitted = RaftCallback.TAKEN;
         synchronized (this) {
             if (closed) {
                 throw closing();
             }
-            PeerQueue queue = queueOf(PeerQueue.Flow.of(envelope));
-            if (queue.firstBackpressured() != null || !hasCapacity(queue, weight)) {
-                CompletionStage<Void> stage = queue.addBackpressured(envelope);
-                backpressured++;
-                return stage;
+            if (envelope.group() == Envelope.NO_GROUP) {
+                admitted = addWithBackpressure(envelope);
+            } else if (queue.offer(envelope, lost)) {
+                messagesInGroups += 1 - lost.size();
+            } else {
+                lost.add(envelope);
             }
-            queue.add(envelope, weight);
-            count(queue, 1, weight);
         }
+        lost.forEach(dropped);
         consumer.signal();
-        return RaftCallback.TAKEN;
+        return admitted;
+    }
+
+    private CompletionStage<Void> addWithBackpressure(Envelope envelope) {
+        int weight = Messages.weight(envelope.message());
+        Source source = Source.of(envelope);
+        Share share = shares.computeIfAbsent(source, any -> new Share());
+        queue.add(envelope);
+        if (share.backpressured.isEmpty() && hasCapacity(source, weight)) {
+            count(share, 1, weight);
+            return RaftCallback.TAKEN;
+        }
+        CompletableFuture<Void> admitted = new CompletableFuture<>();
+        share.backpressured.add(new Backpressured(weight, admitted));
+        backpressured++;
+        return admitted;
     }
 
     private static RejectedExecutionException closing() {
         return new RejectedExecutionException("the sidecar is closing, and takes no more messages for its node");
     }
 
-    private PeerQueue queueOf(PeerQueue.Flow flow) {
-        PeerQueue queue = queues.get(flow);
-        if (queue == null) {
-            queue = new PeerQueue(flow, turn);
-            queues.put(flow, queue);
-            turns.add(queue);
-            queuesOfNoGroup += queue.isInGroup() ? 0 : 1;
-        }
-        return queue;
-    }
-
-    private void count(PeerQueue queue, int more, long weight) {
+    private void count(Share share, int more, long weight) {
+        share.messages += more;
+        share.bytes += weight;
         messages += more;
-        messagesInGroups += queue.isInGroup() ? more : 0;
         bytes += weight;
     }
 
-    private boolean hasCapacity(PeerQueue queue, int weight) {
-        if (messages == 0) {
-            return true;
-        }
-        long free = part(maxBytes, queue) - bytes - weight;
-        if (!queue.isInGroup()) {
-            return messages - messagesInGroups < part(maxMessages, queue) && free >= 0;
-        }
-        return queue.size() < maxMessages
-                && queue.bytes() + (long) queue.size() * GROUP_MESSAGE_BYTES
-                        <= free - (messagesInGroups + 1L) * GROUP_MESSAGE_BYTES;
-    }
-
-    /** The part of a bound that the class of a queue may fill. */
-    private static long part(long bound, PeerQueue queue) {
-        return queue.flow().messageClass() == MessageClass.BULK ? bound - bound / 4 : bound;
+    private boolean hasCapacity(Source source, int weight) {
+        return messages == 0 || (messages < source.partOf(maxMessages) && bytes + weight <= source.partOf(maxBytes));
     }
 
     /** Sets the consumer. */
-    void consumer(Consumer next) {
+    void consumer(Listener next) {
         consumer = next;
         next.signal();
     }
@@ -185,7 +198,7 @@ public final class NodeInbox {
         List<CompletableFuture<Void>> admitted = new ArrayList<>();
         try {
             synchronized (this) {
-                int peers = queuesOfNoGroup;
+                int peers = shares.size();
                 poll(batch.capacity(), some, admitted);
                 admitWithinShares(peers, admitted);
             }
@@ -201,68 +214,71 @@ public final class NodeInbox {
     }
 
     private void poll(long capacity, List<Envelope> some, List<CompletableFuture<Void>> admitted) {
-        long budget = capacity;
-        while (budget > 0 && !turns.isEmpty()) {
-            // The queue stays among the turns, so that it is not lost if memory runs out below.
-            PeerQueue queue = turns.element();
-            turn = queue.turn();
-            if (queue.isEmpty()) {
-                queues.remove(turns.remove().flow());
-                queuesOfNoGroup -= queue.isInGroup() ? 0 : 1;
+        for (long budget = capacity; budget > 0 && !isEmpty(); ) {
+            Envelope envelope = Objects.requireNonNull(queue.poll());
+            int weight = Messages.weight(envelope.message());
+            if (envelope.group() != Envelope.NO_GROUP) {
+                messagesInGroups--;
+            } else if (!leaves(Source.of(envelope), weight, admitted)) {
                 continue;
             }
-            if (queue.size() == 0) {
-                // Other peers have filled the inbox. The message needs no capacity, because it leaves at once.
-                admit(queue, admitted);
-            }
-            long before = queue.bytes();
-            Envelope envelope = queue.remove();
-            long weight = before - queue.bytes();
-            turns.add(turns.remove());
-            count(queue, -1, -weight);
             taken++;
             budget -= weight + NodeFrames.overhead(envelope.group());
             some.add(envelope);
         }
     }
 
+    /** Counts a message that the queue has given. Returns false if {@link #close} has rejected it. */
+    private boolean leaves(Source source, int weight, List<CompletableFuture<Void>> admitted) {
+        Share share = shares.get(source);
+        if (share == null || (share.messages == 0 && share.backpressured.isEmpty())) {
+            return false;
+        }
+        if (share.messages == 0) {
+            // Other peers have filled the inbox. The message needs no capacity, because it leaves at once.
+            admit(share, admitted);
+        }
+        count(share, -1, -weight);
+        if (share.messages == 0 && share.backpressured.isEmpty()) {
+            shares.remove(source);
+        }
+        return true;
+    }
+
     /**
      * Admits messages that are backpressured. A peer that already has its share of the inbox stays backpressured, so
      * that capacity is left for the others.
      *
-     * @param peers how many queues of no group share the inbox
+     * @param peers how many sources share the inbox
      */
     private void admitWithinShares(long peers, List<CompletableFuture<Void>> admitted) {
         if (backpressured == 0) {
             return;
         }
-        for (PeerQueue queue : turns) {
-            Envelope next = queue.firstBackpressured();
-            while (next != null
-                    && hasCapacity(queue, Messages.weight(next.message()))
-                    && (queue.isInGroup()
-                            || (queue.size() * peers < part(maxMessages, queue)
-                                    && queue.bytes() * peers < part(maxBytes, queue)))) {
-                admit(queue, admitted);
-                next = queue.firstBackpressured();
+        shares.forEach((source, share) -> {
+            while (!share.backpressured.isEmpty()
+                    && hasCapacity(source, share.backpressured.element().weight)
+                    && share.messages * peers < source.partOf(maxMessages)
+                    && share.bytes * peers < source.partOf(maxBytes)) {
+                admit(share, admitted);
             }
-        }
+        });
     }
 
-    private void admit(PeerQueue queue, List<CompletableFuture<Void>> admitted) {
-        long before = queue.bytes();
-        queue.admit(admitted);
+    private void admit(Share share, List<CompletableFuture<Void>> admitted) {
+        Backpressured first = share.backpressured.remove();
         backpressured--;
-        count(queue, 1, queue.bytes() - before);
+        count(share, 1, first.weight);
+        admitted.add(first.admitted);
     }
 
     synchronized boolean isEmpty() {
-        return messages == 0 && backpressured == 0;
+        return size() == 0 && backpressured == 0;
     }
 
     /** How many messages wait for the node. */
     public synchronized int size() {
-        return messages;
+        return messages + messagesInGroups;
     }
 
     /**
@@ -279,7 +295,7 @@ public final class NodeInbox {
     }
 
     public synchronized Status status() {
-        return new Status(messages, bytes, backpressured, taken, inDoubt, rejected);
+        return new Status(size(), bytes + queue.bytes(), backpressured, taken, inDoubt, rejected);
     }
 
     /** Refuses all further messages. The stages of messages that wait for capacity fail. */
@@ -287,7 +303,10 @@ public final class NodeInbox {
         List<CompletableFuture<Void>> refused = new ArrayList<>();
         synchronized (this) {
             closed = true;
-            turns.forEach(queue -> queue.refuse(refused));
+            for (Share share : shares.values()) {
+                share.backpressured.forEach(each -> refused.add(each.admitted));
+                share.backpressured.clear();
+            }
             backpressured = 0;
         }
         refused.forEach(stage -> stage.completeExceptionally(closing()));

@@ -105,22 +105,17 @@ public final class Outgoing {
     }
 
     /**
-     * Sends a message that has been checked. One of a group waits for {@link #flush}, so that a round of heartbeats takes few writes.
+     * Sends a message that has been checked. It waits for {@link #flush}, so that many messages share a write.
      *
-     * @param unflushed gets such a message
+     * @param unflushed gets the message
      * @return false if it is dropped, because its lane is full, or because its peer cannot be reached or has just been
      *     removed
      */
     boolean send(Routed routed, List<Envelope> unflushed) {
         raft.saw(routed.group(), member.value(), routed.to(), routed.message());
-        boolean isQueued;
-        if (routed.isInGroup()) {
-            Envelope envelope = routed.toEnvelope();
-            unflushed.add(envelope);
-            isQueued = streams.enqueue(envelope);
-        } else {
-            isQueued = streams.offer(routed.message());
-        }
+        Envelope envelope = routed.toEnvelope();
+        unflushed.add(envelope);
+        boolean isQueued = streams.enqueue(envelope);
         if (isQueued) {
             tap.saw(routed);
         }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * when readers change: a thread that brings a message first puts it into the inbox, and then reads {@link #current}. A
  * new reader first becomes current, and then looks into the inbox. One of the two therefore sees the other.
  */
-public final class Readers implements NodeLink, NodeInbox.Consumer {
+public final class Readers implements NodeLink, NodeInbox.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
 
     private final NodeInbox inbox;

@@ -37,7 +37,7 @@ class CallbackLimitTest {
 
     private static final MemberId PEER = new MemberId(1);
 
-    private final NodeInbox inbox = new NodeInbox(64 << 20);
+    private final NodeInbox inbox = new NodeInbox(64 << 20, dropped -> {});
     private final URI url = FreeUrls.next();
     private final List<Long> taken = new CopyOnWriteArrayList<>();
     private final List<Integer> bodySizes = new CopyOnWriteArrayList<>();

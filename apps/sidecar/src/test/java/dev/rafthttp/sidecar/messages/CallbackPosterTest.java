@@ -28,7 +28,7 @@ class CallbackPosterTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final long WHOLE_POST_MILLIS = 300;
 
-    private final NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes());
+    private final NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes(), dropped -> {});
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final AtomicInteger posts = new AtomicInteger();
     private volatile boolean closed;

@@ -45,7 +45,7 @@ class CallbackTlsTest {
             exchange.close();
         });
         node.start();
-        NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes());
+        NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes(), dropped -> {});
         TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "secret"));
         TrustedCa trusted = TrustedCa.read(files.trustedCaFile().orElseThrow());
         URI url = URI.create("https://127.0.0.1:" + node.getAddress().getPort() + "/take");

@@ -27,7 +27,8 @@ class NodeInboxTest {
     private static final int MESSAGES = 100;
     private static final int BYTES = 1 << 20;
 
-    private final NodeInbox inbox = new NodeInbox(MESSAGES, BYTES);
+    private final List<Envelope> dropped = new ArrayList<>();
+    private final NodeInbox inbox = new NodeInbox(MESSAGES, BYTES, dropped::add);
     private final Stream flood = new Stream(1);
     private final Stream other = new Stream(2);
 
@@ -253,9 +254,9 @@ class NodeInboxTest {
     private boolean putInGroup(long group, MessageType type, int size) {
         Message message =
                 message(flood.peer, group, size).toBuilder().setType(type).build();
-        return inbox.put(new Envelope(flood.peer, group, message))
-                .toCompletableFuture()
-                .isDone();
+        int droppedBefore = dropped.size();
+        assertThat(inbox.put(new Envelope(flood.peer, group, message))).isCompleted();
+        return dropped.size() == droppedBefore;
     }
 
     @Test
@@ -282,6 +283,6 @@ class NodeInboxTest {
                 .takeWhile(group -> putInGroup(group, MessageType.MsgHeartbeat, 0))
                 .count();
 
-        assertThat(admitted).isBetween(BYTES / 512L, BYTES / 256L);
+        assertThat(admitted).isBetween(BYTES / 512L, BYTES / 200L);
     }
 }

@@ -35,7 +35,7 @@ class ReadersTest {
     /** The leaving reader waits up to this number of spins longer than the new one, so that they meet at every step. */
     private static final int SPINS = 500;
 
-    private final NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes());
+    private final NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes(), dropped -> {});
     private final Readers readers = new Readers(inbox);
     private final ExecutorService going = Executors.newSingleThreadExecutor();
 

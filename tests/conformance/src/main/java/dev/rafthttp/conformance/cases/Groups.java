@@ -39,7 +39,7 @@ final class Groups {
                 Case.of(
                         "group.repeat",
                         Section.NEGOTIATION,
-                        "Raft gets each repeated heartbeat, and the position counts it.",
+                        "Raft gets each repeated heartbeat, and it is acknowledged.",
                         "a heartbeat to keep in each of two groups, and a repeat of both",
                         "Raft gets four, and they are acknowledged",
                         Groups::repeated,
@@ -88,12 +88,11 @@ final class Groups {
     private static void repeated(Subject subject)
             throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = Extensions.open(subject, MESSAGE, TOKENS)) {
-            expectAcknowledged(subject, feed, 0, 0);
             byte[] heartbeat =
                     RaftMessage.of(MessageType.MsgHeartbeat, FROM, TO).term(1).bytes();
             byte[] frame = Frames.message(heartbeat);
             feed.write(Frames.join(hex("1000071200"), frame, hex("1001081201"), frame, hex("13020102")));
-            expectAcknowledged(subject, feed, 4, 2 * (frame.length + 128L) + 2 * 32);
+            expectAcknowledged(subject, feed, 4);
             for (int i = 0; i < 4; i++) {
                 Checks.expectOnly(heartbeat, List.of(subject.nextTaken()));
             }
@@ -103,7 +102,6 @@ final class Groups {
     private static void appended(Subject subject)
             throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = Extensions.open(subject, StreamKind.MSGAPP, TOKENS)) {
-            expectAcknowledged(subject, feed, 0, 0);
             byte[] entry = RaftMessage.entryOf(3, 11, new byte[] {1});
             for (byte[] frames : List.of(
                     Frames.join(hex("1000071100"), Frames.msgApp(app(FROM, 3).bytes())),
@@ -123,23 +121,18 @@ final class Groups {
                 .index(10);
     }
 
-    /** Reads up to the acknowledgement of so many messages, and checks its position. No group is paused. */
-    private static void expectAcknowledged(Subject subject, PushedFeed feed, long delivered, long position)
+    /** Reads up to the acknowledgement of so many messages. None may list a group as dropped. */
+    private static void expectAcknowledged(Subject subject, PushedFeed feed, long delivered)
             throws IOException, BrokenRuleException {
         Duration limit = subject.limit(Acknowledgements.DEAD);
         long end = System.nanoTime() + 2 * limit.toNanos();
         ByteBuffer ack;
         do {
-            ack = feed.acknowledgement(44, limit);
-        } while ((ack.getLong(0) < delivered || ack.getLong(24) < position) && System.nanoTime() < end);
-        if (ack.getLong(0) != delivered
-                || ack.getLong(24) != position
-                || ack.getInt(32) < 1
-                || ack.getInt(36) < 1
-                || ack.getInt(40) > 0) {
-            throw new BrokenRuleException("an acknowledgement of " + ack.getLong(0) + " messages at position "
-                    + ack.getLong(24) + ", with a window of " + ack.getInt(32) + ", " + ack.getInt(36) + " slots and "
-                    + ack.getInt(40) + " paused groups");
+            ack = feed.acknowledgement(28, limit);
+        } while (ack.getLong(0) < delivered && ack.getInt(24) == 0 && System.nanoTime() < end);
+        if (ack.getLong(0) != delivered || ack.getInt(24) != 0) {
+            throw new BrokenRuleException(
+                    "an acknowledgement of " + ack.getLong(0) + " messages that lists " + ack.getInt(24) + " groups");
         }
     }
 }

@@ -1,12 +1,10 @@
-package dev.rafthttp.internal.simulation;
+package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.peer.SendQueue;
-import dev.rafthttp.internal.peer.SendQueue.MessageClass;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -25,10 +23,10 @@ import org.junit.jupiter.api.Test;
 class InterleavingsIT {
 
     private static final int INTERLEAVINGS = 1_000;
-    private static final Message FIRST = TestMessages.heartbeat(1);
-    private static final Message SECOND = TestMessages.heartbeat(2);
-    private static final Message THIRD = TestMessages.heartbeat(3);
-    private static final int BYTES = DecodedSize.weight(FIRST);
+    private static final Envelope FIRST = Envelope.of(TestMessages.heartbeat(1));
+    private static final Envelope SECOND = Envelope.of(TestMessages.heartbeat(2));
+    private static final Envelope THIRD = Envelope.of(TestMessages.heartbeat(3));
+    private static final int BYTES = DecodedSize.weight(FIRST.message());
 
     /** Runs each task on a thread of its own. Plain Java, because Lincheck would also explore the insides of AssertJ. */
     private static final class Threads implements Executor {
@@ -61,8 +59,8 @@ class InterleavingsIT {
         }
     }
 
-    private static void drain(SendQueue queue, List<Message> taken) {
-        for (Message next = queue.poll(); next != null; next = queue.poll()) {
+    private static void drain(SendQueue queue, List<Envelope> taken) {
+        for (Envelope next = queue.poll(); next != null; next = queue.poll()) {
             taken.add(next);
             queue.release();
         }
@@ -96,8 +94,8 @@ class InterleavingsIT {
     void shouldLeaveNoMessageBehindWhenSendersRaceWithTheFlusher() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             Threads threads = new Threads();
-            SendQueue queue = new SendQueue(8, 1 << 20, false);
-            List<Message> taken = new ArrayList<>();
+            SendQueue queue = SendQueueTest.queueOf(8, 1 << 20, false);
+            List<Envelope> taken = new ArrayList<>();
             Flusher flusher = new Flusher(new Mailbox(threads), () -> {
                 drain(queue, taken);
                 return false;
@@ -105,11 +103,11 @@ class InterleavingsIT {
 
             threads.runAll(
                     () -> {
-                        queue.offer(FIRST, BYTES, MessageClass.URGENT);
+                        queue.offer(FIRST, BYTES);
                         flusher.signal();
                     },
                     () -> {
-                        queue.offer(SECOND, BYTES, MessageClass.BULK);
+                        queue.offer(SECOND, BYTES);
                         flusher.signalLater();
                     });
 
@@ -120,9 +118,9 @@ class InterleavingsIT {
     @Test
     void shouldAdmitExactlyAsManyAsFitWhenSendersRace() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
-            SendQueue queue = new SendQueue(2, 1 << 20, false);
+            SendQueue queue = SendQueueTest.queueOf(2, 1 << 20, false);
             AtomicInteger admitted = new AtomicInteger();
-            Runnable offer = () -> admitted.addAndGet(queue.offer(FIRST, BYTES, MessageClass.URGENT) ? 1 : 0);
+            Runnable offer = () -> admitted.addAndGet(queue.offer(FIRST, BYTES) ? 1 : 0);
 
             new Threads().runAll(offer, offer, offer);
 
@@ -135,20 +133,20 @@ class InterleavingsIT {
     @Test
     void shouldAdmitAMessageThatWaitsWhenTheQueueIsEmptiedAtThatMoment() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
-            SendQueue queue = new SendQueue(1, 1 << 20, false);
-            queue.offer(FIRST, BYTES, MessageClass.BULK);
-            List<Message> taken = new ArrayList<>();
+            SendQueue queue = SendQueueTest.queueOf(1, 1 << 20, false);
+            queue.offer(FIRST, BYTES);
+            List<Envelope> taken = new ArrayList<>();
 
             new Threads()
                     .runAll(
                             () -> {
-                                queue.offerWithBackpressure(SECOND, BYTES, MessageClass.BULK);
-                                queue.offerWithBackpressure(THIRD, BYTES, MessageClass.BULK);
+                                queue.offerWithBackpressure(SECOND, BYTES);
+                                queue.offerWithBackpressure(THIRD, BYTES);
                             },
                             () -> drain(queue, taken));
             drain(queue, taken);
 
-            require(taken.size() == 3 && taken.get(1).getCommit() == 2, "a message still waits, or was overtaken");
+            require(taken.size() == 3 && taken.get(1).message().getCommit() == 2, "a message still waits, or was overtaken");
         });
     }
 }
