@@ -228,6 +228,15 @@ class TapCommandTest {
         assertThat(tap.errors()).contains("it responded with 401").contains("Authorization: Bearer");
     }
 
+    @Test
+    void shouldTakeTheUrlAsAnArgument() throws Exception {
+        String url = FreeUrls.next().toString();
+        Running status = run(new CountDownLatch(1), "status", url);
+
+        assertThat(status.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isOne();
+        assertThat(status.errors()).startsWith("rafthttp status: " + url + ": ");
+    }
+
     @ParameterizedTest
     @CsvSource({"--node, unix:relative", "--type, MsgNone", "--group, -1", "--node-token-file, /none"})
     void shouldNameTheOptionWhenOneIsInvalid(String option, String value) throws Exception {

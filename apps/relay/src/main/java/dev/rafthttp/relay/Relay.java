@@ -157,6 +157,7 @@ public final class Relay implements Service {
         watcher.ifPresent(MembershipWatcher::start);
         health.start();
         api.start();
+        folders.keep();
         LOG.info(
                 "relay of cluster {} {}, members {}, API at {}",
                 options.topology().cluster(),

@@ -11,6 +11,7 @@ import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
@@ -209,13 +210,15 @@ public final class Sidecar implements Service {
     @Override
     public void start() {
         api.bind();
-        orCannotRun(() -> {
+        try {
             transport.start();
-            return transport;
-        });
+        } catch (UncheckedIOException e) {
+            throw new CannotListenException(options.cluster().self().listen(), e);
+        }
         link.start();
         health.start();
         api.start();
+        folders.keep();
         SidecarOptions.Cluster cluster = options.cluster();
         LOG.info(
                 "sidecar of member {} in cluster {}, peers {}, for its node at {}",
@@ -230,18 +233,10 @@ public final class Sidecar implements Service {
     /** Releases the directories if the sidecar cannot run. */
     private <T> T orReleased(Supplier<T> step) {
         try {
-            return orCannotRun(step);
+            return step.get();
         } catch (RuntimeException e) {
             folders.close();
-            throw e;
-        }
-    }
-
-    private static <T> T orCannotRun(Supplier<T> step) {
-        try {
-            return step.get();
-        } catch (UncheckedIOException e) {
-            throw new CannotRunException(String.valueOf(e.getMessage()), e);
+            throw e instanceof UncheckedIOException ? new CannotRunException(String.valueOf(e.getMessage()), e) : e;
         }
     }
 

@@ -6,6 +6,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.RemovedMemberException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -33,6 +34,8 @@ public enum Refusal {
     CERTIFICATE_MISMATCH(412, "certificate of another member"),
     CERTIFICATE_NOT_TRUSTED(412, "certificate not trusted"),
     NOT_FOUND(404, "404 page not found"),
+    /** A path of a sidecar's or relay's HTTP API was requested from a peer port. */
+    NOT_THE_API(404, "this port is for Raft peers; the HTTP API of a sidecar or relay is at its --listen-node"),
     AMBIGUOUS_HEADER(400, "ambiguous header"),
     INVALID_PATH(404, Protocol.INVALID_PATH),
     INVALID_FROM(404, Protocol.INVALID_FROM),
@@ -117,6 +120,12 @@ public enum Refusal {
     /** The body's line, without its end. */
     public String words() {
         return words;
+    }
+
+    /** The refusal of a path that a peer port does not serve. */
+    public static Refusal ofUnknownPath(String path) {
+        boolean isOfApi = path.startsWith("/v1/") || Set.of("/", "/healthz", "/readyz", "/metrics").contains(path);
+        return isOfApi ? NOT_THE_API : NOT_FOUND;
     }
 
     /**

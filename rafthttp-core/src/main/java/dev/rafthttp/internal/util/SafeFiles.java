@@ -18,8 +18,12 @@ import java.util.TreeMap;
 public final class SafeFiles {
     private SafeFiles() {}
 
-    /** The content of a file; empty if it has more than {@code maxBytes}. Pipes and devices do not tell their size before. */
+    /** The content of a regular file; empty if it has more than {@code maxBytes}. */
     public static Optional<byte[]> read(Path file, int maxBytes) throws IOException {
+        // Opening a FIFO would block until it has a writer.
+        if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+            throw new IOException("not a regular file");
+        }
         try (InputStream in = Files.newInputStream(file)) {
             byte[] content = in.readNBytes(maxBytes);
             return in.read() < 0 ? Optional.of(content) : Optional.empty();

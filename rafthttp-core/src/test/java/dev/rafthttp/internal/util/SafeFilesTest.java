@@ -26,10 +26,10 @@ class SafeFilesTest {
     }
 
     @Test
-    void shouldNameTheLimitWhenAFileOfTlsHasNoEnd() {
+    void shouldRejectADeviceAsATlsFile() {
         assertThat(TlsMaterial.errorsIn(PeerTls.mutual(ENDLESS, ENDLESS, ENDLESS)))
                 .hasSize(3)
-                .allSatisfy(error -> assertThat(error.toString()).contains("has more than 1048576 bytes"));
+                .allSatisfy(error -> assertThat(error.toString()).contains("not a regular file"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.internal.protocol.Refusal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.eclipse.jetty.http.HttpHeader;
@@ -13,10 +14,13 @@ public final class PlainErrors implements Request.Handler {
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
         int status = response.getStatus();
-        // WIRE: http.NotFound's words.
-        String text = status == HttpStatus.NOT_FOUND_404
-                ? "404 page not found\n"
-                : status + " " + HttpStatus.getMessage(status) + "\n";
+        String text = status + " " + HttpStatus.getMessage(status) + "\n";
+        // Jetty's default servlet gives 405 to a POST, where Go's server gives 404 to every method.
+        if (status == HttpStatus.NOT_FOUND_404 || status == HttpStatus.METHOD_NOT_ALLOWED_405) {
+            Refusal unknown = Refusal.ofUnknownPath(String.valueOf(request.getHttpURI().getPath()));
+            response.setStatus(unknown.status());
+            text = unknown.words() + "\n";
+        }
         byte[] line = text.getBytes(StandardCharsets.US_ASCII);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
         response.getHeaders().put("X-Content-Type-Options", "nosniff");

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -94,13 +95,25 @@ class MemberEndpointsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/", "/nothing", "/members/", "/members/promote/2", "/version/x", "/raft/", "/health"})
+    @ValueSource(strings = {"/nothing", "/members/", "/members/promote/2", "/version/x", "/raft/", "/health"})
     void shouldSayInPlainTextThatAnythingElseIsNotThere(String path) throws Exception {
         Response response = get(path);
 
         assertThat(response.status()).isEqualTo(404);
         assertThat(response.header("Content-Type")).isEqualTo("text/plain;charset=utf-8");
         assertThat(response.body()).isEqualTo("404 page not found\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"GET, /", "GET, /v1/status", "POST, /v1/messages", "PUT, /v1/peers/2", "GET, /healthz", "GET, /metrics"})
+    void shouldPointToTheApiWhenAClientMistakesThePeerPortForIt(String method, String path) throws Exception {
+        try (ScriptedPeer client = new ScriptedPeer(member.url())) {
+            client.send(new Request(method, path).bytes());
+            Response response = client.readResponse();
+
+            assertThat(response.status()).isEqualTo(404);
+            assertThat(response.body()).contains("this port is for Raft peers", "--listen-node");
+        }
     }
 
     @Test

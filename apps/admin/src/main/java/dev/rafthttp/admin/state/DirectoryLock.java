@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * process. The file stays. It names the present or last holder.
  */
 public final class DirectoryLock implements AutoCloseable {
-    private static final String NAME = "rafthttp.lock";
+    static final String NAME = "rafthttp.lock";
 
     /**
      * The directories that this process has locked, with their holders. A POSIX lock belongs to the whole process, and ends

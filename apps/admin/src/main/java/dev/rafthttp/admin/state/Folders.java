@@ -3,13 +3,20 @@ package dev.rafthttp.admin.state;
 import dev.rafthttp.admin.config.CannotRunException;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The directories that a command writes to. It locks them for as long as it runs. Used by one thread. */
+/**
+ * The directories that a command writes to. It locks them for as long as it runs, and removes those
+ * that it has created if it never gets to run. Used by one thread.
+ */
 public final class Folders implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Folders.class);
 
@@ -21,6 +28,9 @@ public final class Folders implements AutoCloseable {
 
     private final String holder;
     private final List<DirectoryLock> locks = new ArrayList<>();
+
+    /** The directories that did not exist before, each ahead of its parent. Empty once the command has started. */
+    private final Deque<Path> created = new ArrayDeque<>();
 
     /** @param holder the name of this command, which other processes are told if they want one of its directories */
     public Folders(String holder) {
@@ -48,6 +58,7 @@ public final class Folders implements AutoCloseable {
                     return lock.folder();
                 }
             }
+            noteMissing(folder.toAbsolutePath());
             DirectoryLock lock = DirectoryLock.take(folder, holder);
             locks.add(lock);
             return lock.folder();
@@ -62,14 +73,49 @@ public final class Folders implements AutoCloseable {
         }
     }
 
+    private void noteMissing(Path directory) {
+        Path parent = directory.getParent();
+        if (parent != null && Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            noteMissing(parent);
+            created.push(directory);
+        }
+    }
+
+    /** Keeps the directories that were created. Call when the command has started. */
+    public void keep() {
+        created.clear();
+    }
+
     @Override
     public void close() {
+        // While they are still locked, so that no other process has begun to use them.
+        created.forEach(this::removeIfUnused);
+        created.clear();
         for (DirectoryLock lock : locks) {
             try {
                 lock.close();
             } catch (IOException e) {
                 LOG.warn("the lock of {} was not released cleanly", lock.folder(), e);
             }
+        }
+    }
+
+    /** Never deletes content: another process may have put its own files below a new directory. */
+    private void removeIfUnused(Path directory) {
+        try {
+            Path real = directory.toRealPath();
+            try (Stream<Path> entries = Files.list(real)) {
+                if (entries.anyMatch(entry -> !entry.endsWith(DirectoryLock.NAME))) {
+                    return;
+                }
+            }
+            if (locks.stream().anyMatch(lock -> lock.folder().equals(real))) {
+                Files.delete(real.resolve(DirectoryLock.NAME));
+            }
+            Files.delete(real);
+        } catch (IOException e) {
+            // It could not be created in the first place, or another process uses it by now.
+            LOG.debug("{} is not removed", directory, e);
         }
     }
 }

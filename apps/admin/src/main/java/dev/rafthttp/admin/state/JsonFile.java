@@ -12,6 +12,7 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
@@ -38,6 +39,10 @@ public final class JsonFile {
         try {
             if (!Files.exists(file)) {
                 return Optional.empty();
+            }
+            // Opening a FIFO would block until it has a writer.
+            if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
+                throw new IOException("not a regular file");
             }
             byte[] content;
             try (InputStream in = Files.newInputStream(file)) {

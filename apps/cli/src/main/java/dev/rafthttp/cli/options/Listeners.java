@@ -1,11 +1,13 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Places;
+import dev.rafthttp.admin.http.CannotListenException;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The URLs on which a command is going to listen, for rejecting duplicates and loops before anything is bound. */
+/** The URLs on which a command is going to listen, by option. Rejects duplicates and loops before a bind. */
 public final class Listeners {
     private final Map<URI, String> options = new LinkedHashMap<>();
 
@@ -17,6 +19,15 @@ public final class Listeners {
             }
         });
         options.put(url, option);
+    }
+
+    /** Adds the option to the message, unless the URL was not given but learned. */
+    CannotRunException attribute(CannotListenException failure) {
+        return failure.urls().stream()
+                .filter(options::containsKey)
+                .findFirst()
+                .map(url -> new CannotRunException(options.get(url) + ": " + failure.getMessage(), failure))
+                .orElse(failure);
     }
 
     /** Rejects a URL to be dialed if it leads back to this process. */

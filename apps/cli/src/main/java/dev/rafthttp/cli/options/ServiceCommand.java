@@ -1,6 +1,7 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.http.CannotListenException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
@@ -22,19 +23,23 @@ public abstract class ServiceCommand implements Callable<Integer> {
     /**
      * Configures the log, and creates the service from the options.
      *
+     * @param listeners gets the URLs on which the service is going to listen
      * @throws OptionException if they are invalid
      */
-    protected abstract Service create();
+    protected abstract Service create(Listeners listeners);
 
     @Override
     public final Integer call() throws InterruptedException {
-        Service service = create();
+        Listeners listeners = new Listeners();
+        Service service = create(listeners);
         Shutdown.allow(service.grace());
         try (service) {
             service.start();
             Systemd.notifyReady();
             stop.await();
             drain(service);
+        } catch (CannotListenException e) {
+            throw listeners.attribute(e);
         }
         return 0;
     }

@@ -166,16 +166,21 @@ final class RelayArguments {
             Duration grace,
             Function<Identity, RelayOptions> options) {}
 
-    /** @throws OptionException at the first error */
-    Plan plan() {
+    /**
+     * Checks the options against each other.
+     *
+     * @param listeners gets the URLs on which the relay is going to listen
+     * @throws OptionException at the first error
+     */
+    Plan plan(Listeners listeners) {
         checkMode();
         if (cluster.initialCluster.isEmpty()) {
             checkLookup();
         }
         Optional<Identity> derived = cluster.initialCluster.isEmpty() ? Optional.empty() : Optional.of(identity());
         ApiSettings apiSettings = api.settings();
-        checkAddresses(apiSettings.listen());
-        boolean listensPlain = listeners().values().stream().allMatch(PeerTlsOptions::arePlain);
+        checkAddresses(listeners, apiSettings.listen());
+        boolean listensPlain = listenUrls().values().stream().allMatch(PeerTlsOptions::arePlain);
         Optional<PeerTls> tls = tls(listensPlain);
         Optional<URI> proxy = transport.forwardProxy();
         TransportSettings settings = transport.settings();
@@ -291,8 +296,7 @@ final class RelayArguments {
                         "one that gives " + advertised + " a port from 1 to " + DiscoveryOptions.MAX_PORT));
     }
 
-    private void checkAddresses(URI apiUrl) {
-        Listeners listeners = new Listeners();
+    private void checkAddresses(Listeners listeners, URI apiUrl) {
         listeners.add(ApiOptions.LISTEN_NODE, apiUrl);
         if (routes.listenUplink != null) {
             listeners.add(LISTEN_UPLINK, routes.listenUplink);
@@ -310,7 +314,7 @@ final class RelayArguments {
     }
 
     /** The URLs whose scheme the frontends have, by option. If the relay has no URL yet, these are the targets. */
-    private Map<String, List<URI>> listeners() {
+    private Map<String, List<URI>> listenUrls() {
         if (cluster.initialCluster.isEmpty() && routes.listenUplink == null) {
             return Map.of(TARGETS, routes.targets.all());
         }
@@ -324,7 +328,7 @@ final class RelayArguments {
     private Optional<PeerTls> tls(boolean listensPlain) {
         List<URI> nextHops = Stream.concat(routes.targets.all().stream(), routes.uplinks.all().stream())
                 .toList();
-        Optional<PeerTls> tls = peerTls.settings(listeners(), nextHops, MemberId::toString);
+        Optional<PeerTls> tls = peerTls.settings(listenUrls(), nextHops, MemberId::toString);
         if (tls.isEmpty() || !listensPlain) {
             String scheme = tls.isPresent() ? "https" : "http";
             String expected = tls.isPresent()

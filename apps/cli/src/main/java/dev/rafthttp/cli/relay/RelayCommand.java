@@ -3,6 +3,7 @@ package dev.rafthttp.cli.relay;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
+import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.relay.Identity;
@@ -43,8 +44,8 @@ public final class RelayCommand extends ServiceCommand {
     }
 
     @Override
-    protected Service create() {
-        RelayArguments.Plan plan = arguments.plan();
+    protected Service create(Listeners listeners) {
+        RelayArguments.Plan plan = arguments.plan(listeners);
         log.apply();
         Function<Identity, Relay> relay = plan.options().andThen(Relay::new);
         return plan.derived().<Service>map(relay).orElseGet(() -> new PendingRelay(plan.lookup(), relay, plan.grace(), stop));

@@ -160,13 +160,13 @@ public final class SidecarArguments {
     /**
      * Checks the options against each other.
      *
+     * @param listeners gets the URLs on which the sidecar is going to listen
      * @throws OptionException at the first error
      */
-    public SidecarOptions options() {
+    public SidecarOptions options(Listeners listeners) {
         SidecarOptions.Cluster cluster = hasIds() ? clusterByIds() : clusterByNames();
         TransportOptions.set(SERVER_VERSION, member.version, TransportOptions.scratchBuilder()::serverVersion);
         ApiSettings api = node.settings();
-        Listeners listeners = new Listeners();
         listeners.add(ApiOptions.LISTEN_NODE, api.listen());
         cluster.self().listen().forEach(url -> listeners.add(listenOption(), url));
         MemberId self = cluster.self().id();
@@ -182,13 +182,13 @@ public final class SidecarArguments {
     }
 
     /** Rejects the options that only work with real peers. */
-    public void checkPlainAndDirect(String command) {
+    public void checkPlainAndDirect(String command, SidecarOptions.Cluster cluster) {
         excludes(TransportOptions.PROXY_URL, transport.forwardProxy().isPresent(), command, true);
-        excludes("peer TLS", tls(options().cluster()).isPresent(), command, true);
+        excludes("peer TLS", tls(cluster).isPresent(), command, true);
     }
 
     /** The option from which the URLs to listen on for peers come. */
-    String listenOption() {
+    private String listenOption() {
         if (!member.listen.isEmpty()) {
             return LISTEN_PEER_URLS;
         }

@@ -3,6 +3,7 @@ package dev.rafthttp.cli.sidecar;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
+import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.ServiceCommand;
 import dev.rafthttp.sidecar.Sidecar;
@@ -38,8 +39,8 @@ public final class SidecarCommand extends ServiceCommand {
     }
 
     @Override
-    protected Service create() {
-        SidecarOptions options = arguments.options();
+    protected Service create(Listeners listeners) {
+        SidecarOptions options = arguments.options(listeners);
         log.apply();
         return new Sidecar(options);
     }

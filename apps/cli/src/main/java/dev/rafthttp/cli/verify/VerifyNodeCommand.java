@@ -3,6 +3,7 @@ package dev.rafthttp.cli.verify;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
+import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
@@ -107,8 +108,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         if (entries < 1 || entries > MOST_ENTRIES) {
             throw OptionException.invalid(ENTRIES, entries, "a number from 1 to " + MOST_ENTRIES);
         }
-        SidecarOptions options = sidecar.options();
-        sidecar.checkPlainAndDirect("verify-node");
+        SidecarOptions options = sidecar.options(new Listeners());
+        sidecar.checkPlainAndDirect("verify-node", options.cluster());
         if (options.cluster().peers().size() < LEAST_PEERS) {
             throw OptionException.missing(
                     "a member in --initial-cluster or --peer",

@@ -7,6 +7,7 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.options.Probe;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
@@ -54,7 +55,7 @@ class SidecarArgumentsTest {
 
         @Override
         protected SidecarOptions evaluate() {
-            return arguments.options();
+            return arguments.options(new Listeners());
         }
     }
 
@@ -258,6 +259,7 @@ class SidecarArgumentsTest {
         $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected bytes, or a whole number with KiB
         $LAB --max-message-bytes=1TiB           | --max-message-bytes: the message limit is 1099511627776 bytes: expected 1024 to
         $LAB --max-post-bytes=999999999999GiB   | --max-post-bytes "999999999999GiB": expected at most
+        $LAB --max-post-bytes=2MiB --max-message-bytes=1MiB | --max-post-bytes: the post limit is 2097152 bytes, above the message limit
         $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate is 31744 bytes per second: expected at least 32768
         $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: the forward proxy is not of the form
         $LAB --peer-client-cert-auth=yes        | --peer-client-cert-auth
@@ -269,6 +271,7 @@ class SidecarArgumentsTest {
         $LAB_TLS --peer-client-cert-auth        | --peer-client-cert-auth requires --peer-cert-file
         $LAB_TLS $CERT --peer-client-cert-auth  | --peer-client-cert-auth requires --peer-trusted-ca-file
         $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-client-cert-auth
+        $LAB_TLS $CERT --peer-crl-file=a        | --peer-crl-file requires --peer-client-cert-auth
         $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-client-cert-auth
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b | --peer-cert-allowed-cn: allowed CNs [a, , b]
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=, | --peer-cert-allowed-cn

@@ -2,6 +2,7 @@ package dev.rafthttp.cli.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.options.Probe;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.verify.Verdict.Kind;
@@ -68,7 +69,7 @@ class RuleIT {
 
         @Override
         protected SidecarOptions evaluate() {
-            return arguments.options();
+            return arguments.options(new Listeners());
         }
     }
 

@@ -123,7 +123,7 @@ public final class PeerPaths {
         }
         if (known.isEmpty()) {
             return Route.refused(
-                    Refusal.NOT_FOUND,
+                    Refusal.ofUnknownPath(path),
                     LogText.quoted(method + " " + path)
                             + " is not a request of etcd's members, nor in --forward-paths");
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import io.fabric8.kubernetes.api.model.Container;
@@ -70,7 +71,7 @@ class KubeManifestsIT {
 
         @Override
         public Integer call() {
-            arguments.options();
+            arguments.options(new Listeners());
             return 0;
         }
     }

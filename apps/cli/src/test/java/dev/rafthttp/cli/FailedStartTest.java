@@ -1,0 +1,129 @@
+package dev.rafthttp.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.fixture.TestCa;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A start that cannot succeed ends, names the option, and leaves nothing behind. */
+class FailedStartTest {
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    @TempDir
+    private Path directory;
+
+    /** Each {@code $FREE} is another free URL. A command that starts ends at once. */
+    private int run(String command) {
+        String[] args = Stream.of(command.replace("$DIR", directory.toString()).split(" +", -1))
+                .map(word -> word.replace("$FREE", FreeUrls.next().toString()))
+                .toArray(String[]::new);
+        return Main.run(
+                args, Map.of(), System.out, new PrintStream(err, true, StandardCharsets.UTF_8), new CountDownLatch(0));
+    }
+
+    private String error() {
+        return err.toString(StandardCharsets.UTF_8);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        --listen-node      | sidecar --name=a --initial-cluster=a=$FREE --listen-node=$USED
+        --initial-cluster  | sidecar --name=a --initial-cluster=a=$USED --listen-node=$FREE
+        --peer             | sidecar --member-id=1 --cluster-id=1 --peer=1=$USED --listen-node=$FREE
+        --listen-peer-urls | sidecar --member-id=1 --cluster-id=1 --listen-peer-urls=$USED --listen-node=$FREE
+        --listen-node      | relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$USED
+        --initial-cluster  | relay --initial-cluster=a=$USED --targets=a=$FREE --listen-node=$FREE
+        --listen-uplink    | relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$FREE --local=a --listen-uplink=$USED
+        """)
+    void shouldNameTheOptionAndLeaveNoDirectoryWhenAPortIsInUse(String option, String command) throws IOException {
+        try (ServerSocket used = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + used.getLocalPort();
+
+            assertThat(run(command.replace("$USED", "http://" + address)
+                            + " --state-dir=$DIR/new/state --snapshot-dir=$DIR/new/snapshots"))
+                    .isOne();
+
+            assertThat(error()).contains(": " + option + ": cannot listen at ", address + ": Address already in use");
+            assertThat(directory).isEmptyDirectory();
+        }
+    }
+
+    @Test
+    void shouldRemoveOnlyWhatItCreatedWhenADirectoryCannotBeUsed() throws IOException {
+        Path existing = Files.createDirectory(directory.resolve("existing"));
+        Path file = Files.createFile(directory.resolve("file"));
+
+        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"
+                        + " --snapshot-dir=$DIR/existing/new --state-dir=$DIR/file/state"))
+                .isOne();
+
+        assertThat(error()).contains("--state-dir");
+        assertThat(existing).isEmptyDirectory();
+        assertThat(file).exists();
+    }
+
+    @Test
+    void shouldKeepItsDirectoriesWhenItHasStarted() {
+        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"
+                        + " --snapshot-dir=$DIR/snapshots --state-dir=$DIR/state"))
+                .isZero();
+
+        assertThat(directory.resolve("state")).isDirectory();
+        assertThat(directory.resolve("snapshots")).isDirectory();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--node-token-file=$FIFO",
+                "--config-file=$FIFO",
+                "--node-trusted-ca-file=$FIFO --callback-url=https://127.0.0.1:1/",
+                "--node-key-file=$FIFO --node-cert-file=$CERT --listen-node=https://127.0.0.1:1",
+                "--peer-trusted-ca-file=$FIFO",
+                "--peer-crl-file=$FIFO",
+                "--peer-key-file=$FIFO --peer-cert-file=$CERT"
+            })
+    void shouldRejectAFifoInsteadOfWaitingForItsWriter(String options) throws Exception {
+        Path cert = new TestCa("ca").mutual(directory, "a", "127.0.0.1").certFile();
+        String given = options.replace("$FIFO", fifo("fifo").toString()).replace("$CERT", cert.toString());
+
+        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE,b=https://127.0.0.1:2 " + given))
+                .isEqualTo(2);
+
+        assertThat(error()).contains(options.substring(0, options.indexOf('=')), "not a regular file");
+    }
+
+    @Test
+    void shouldRejectAFifoInTheStateDirectory() throws Exception {
+        fifo("peers.json");
+
+        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"
+                        + " --snapshot-dir=$DIR --state-dir=$DIR"))
+                .isOne();
+
+        assertThat(error()).contains("peers.json", "not a regular file");
+    }
+
+    private Path fifo(String name) throws IOException, InterruptedException {
+        Path fifo = directory.resolve(name);
+        assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
+                .isZero();
+        return fifo;
+    }
+}
