@@ -96,6 +96,31 @@ public record AccessLimits(
                 : Long.MAX_VALUE;
     }
 
+    /** A copy with another {@link #connections}. */
+    public AccessLimits withConnections(int value) {
+        return new AccessLimits(value, connectionsPerMember, headerTimeout, bodyBytesPerSecond, requestsPerSecond);
+    }
+
+    /** A copy with another {@link #connectionsPerMember}. */
+    public AccessLimits withConnectionsPerMember(int value) {
+        return new AccessLimits(connections, value, headerTimeout, bodyBytesPerSecond, requestsPerSecond);
+    }
+
+    /** A copy with another {@link #headerTimeout}. */
+    public AccessLimits withHeaderTimeout(Duration value) {
+        return new AccessLimits(connections, connectionsPerMember, value, bodyBytesPerSecond, requestsPerSecond);
+    }
+
+    /** A copy with another {@link #bodyBytesPerSecond}. */
+    public AccessLimits withBodyBytesPerSecond(int value) {
+        return new AccessLimits(connections, connectionsPerMember, headerTimeout, value, requestsPerSecond);
+    }
+
+    /** A copy with another {@link #requestsPerSecond}. */
+    public AccessLimits withRequestsPerSecond(int value) {
+        return new AccessLimits(connections, connectionsPerMember, headerTimeout, bodyBytesPerSecond, value);
+    }
+
     /** How many connections unauthenticated clients may have. */
     public int unauthenticated() {
         return connections / 4;

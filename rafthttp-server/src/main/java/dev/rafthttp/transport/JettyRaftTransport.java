@@ -29,6 +29,7 @@ import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsFileException;
 import java.net.InetSocketAddress;
@@ -79,13 +80,15 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      * Adds the transport's servlets, {@code /raft} and below, to the application's server. They respond with 503 until
      * {@link #start}.
      *
-     * <p>That server owns the connections, so it has to limit them: of {@link Builder#access} only the minimum body
-     * rate applies, and a warning says so. Its connector also does the TLS handshake. If {@link Builder#tls} requires
-     * client certificates, the connector must request them, and the transport verifies them against its own files.
-     * Over HTTP/2, a stream that ends resets only its own HTTP/2 stream.
+     * <p>That server owns the connections, so it has to limit them, and a warning says so. Its connector does the TLS
+     * handshake, and must request client certificates if they are required. The transport still enforces its TLS
+     * settings, and responds with 412 if a connection does not meet them. With {@link Builder#sslContext} and client
+     * certificates, the connector must use that same context. Over HTTP/2, a stream that ends resets only its own
+     * HTTP/2 stream.
      *
      * @param context must be at the root, where peers expect {@code /raft}. The idle timeout of its server must exceed
      *     {@link Builder#streamTimeout}
+     * @throws IllegalStateException if {@link Builder#access} changes more than the minimum body rate
      */
     void mountOn(ServletContextHandler context);
 
@@ -281,6 +284,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          */
         public Builder tls(PeerTls files) {
             check(files.hasCertificate(), "listening with TLS needs a certificate: add one, or use dialTls");
+            check(
+                    files.clientCertAuth() || !restrictsCertificates(files),
+                    "a CRL or member names are set, but peers that dial need no certificate: use PeerTls.mutual");
             tlsFiles = readable(files);
             listensWithTls = true;
             return this;
@@ -397,8 +403,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * The largest message on a stream: 1 KiB to 1 GiB, and at most half of the heap and of the receive budget.
-         * Default {@link HeapLimits#messageBytes}.
+         * The largest message, however it arrives: 1 KiB to 1 GiB, and at most half of the heap and of the receive
+         * budget. Default {@link HeapLimits#messageBytes}, or the post limit if that is larger.
          */
         public Builder maxMessageBytes(long bytes) {
             maxMessageBytes = size("the message limit", bytes, HEAP_BYTES / BUDGET_PER_MESSAGE);
@@ -406,8 +412,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * The largest posted message, excluding snapshot data: 1 KiB to 1 GiB, and at most a quarter of the heap and of
-         * the receive budget. Default {@link HeapLimits#postBytes}.
+         * The largest posted message, excluding snapshot data: 1 KiB to 1 GiB, at most the message limit, and at most
+         * a quarter of the heap and of the receive budget. Default {@link HeapLimits#postBytes}, within those bounds.
          */
         public Builder maxPostBytes(long bytes) {
             maxPostBytes = size("the post limit", bytes, HEAP_BYTES / BUDGET_PER_POST);
@@ -508,11 +514,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /** The memory limits that a transport built now would have, as configured or as derived from the heap. */
         public HeapLimits limits() {
             long budget = receiveBudget != null ? receiveBudget.memory.maxBytes() : defaultBudget();
-            return new HeapLimits(
-                    fit("message", maxMessageBytes, HeapLimits.OF_JVM.messageBytes(), budget / BUDGET_PER_MESSAGE),
-                    fit("post", maxPostBytes, HeapLimits.OF_JVM.postBytes(), budget / BUDGET_PER_POST),
-                    maxQueueBytes,
-                    budget);
+            int defaultMessage = Math.max(HeapLimits.OF_JVM.messageBytes(), requireNonNullElse(maxPostBytes, 0));
+            int message = fit("message", maxMessageBytes, defaultMessage, budget / BUDGET_PER_MESSAGE);
+            int post = fit("post", maxPostBytes, Math.min(HeapLimits.OF_JVM.postBytes(), message), budget / BUDGET_PER_POST);
+            check(post <= message, "the post limit is " + post + " bytes, above the message limit of " + message);
+            return new HeapLimits(message, post, maxQueueBytes, budget);
         }
 
         /** A default shrinks to what the receive budget allows. An explicit limit that is larger could never be met. */
@@ -557,6 +563,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     Optional.ofNullable(compression),
                     Optional.ofNullable(executor),
                     Optional.ofNullable(scheduler));
+        }
+
+        private static boolean restrictsCertificates(PeerTls files) {
+            List<String> names = files.binding().templates();
+            return files.crlFile().isPresent() || !(names.isEmpty() || names.equals(MemberBinding.BY_HOST.templates()));
         }
 
         private static PeerTls readable(PeerTls files) {

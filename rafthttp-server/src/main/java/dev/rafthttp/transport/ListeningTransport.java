@@ -1,5 +1,6 @@
 package dev.rafthttp.transport;
 
+import dev.rafthttp.AccessLimits;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.RaftHttpServer;
@@ -40,6 +41,12 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
 
     @Override
     public void mountOn(ServletContextHandler context) {
+        AccessLimits access = runtime.environment().config().access();
+        // The servlets themselves enforce only the body rate.
+        if (!access.equals(AccessLimits.OF_JVM.withBodyBytesPerSecond(access.bodyBytesPerSecond()))) {
+            throw new IllegalStateException(
+                    "connection limits are set, but cannot be enforced in another server: limit its connectors instead");
+        }
         LOG.warn(
                 "member {} is mounted in another server, which has to limit connections, header timeouts and request rates itself: the transport's own limits apply only where it listens",
                 runtime.environment().config().memberId());

@@ -32,6 +32,7 @@ import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpScheme;
+import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +107,13 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
 
     @Override
     public void open() {
+        // This stream brings the peer's messages, so it is a way in like a request to our server.
+        if (environment.config().requiresCertificates() && !HttpScheme.HTTPS.is(url.getScheme())) {
+            ended.set(true);
+            listener.refused(new PeerUnreachableException("peer " + peer.id() + " at " + url
+                    + " cannot present a certificate: expected an https URL, because certificates are required"));
+            return;
+        }
         request.send(this::ended);
     }
 

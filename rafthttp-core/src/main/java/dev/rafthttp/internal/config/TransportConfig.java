@@ -46,6 +46,12 @@ public record TransportConfig(
     /** An application's own TLS context, and whether peers that dial need a certificate. */
     public record TlsContext(SSLContext context, boolean clientCertAuth) {}
 
+    /** Whether messages are accepted only from peers that have a certificate. */
+    public boolean requiresCertificates() {
+        return tls.map(PeerTls::clientCertAuth).orElse(false)
+                || tlsContext.map(TlsContext::clientCertAuth).orElse(false);
+    }
+
     public Duration unreachableTimeout() {
         return timers.unreachableTimeout();
     }

@@ -45,7 +45,7 @@ public final class RaftServlets {
             PeerRegistry registry,
             Optional<Uploads> uploads,
             Optional<TlsReloader> tls) {
-        this.guard = new ClusterGuard(environment, registry, new ClientTrust(tls));
+        this.guard = new ClusterGuard(environment, registry, ClientTrust.of(environment.config(), tls));
         this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);
         this.snapshots = new SnapshotServlet(environment, guard, uploads);

@@ -74,7 +74,7 @@ public class PostFuzzTest {
             false,
             (base, message, outcome) -> outcome.failed(new IOException("nothing is posted")));
     private static final ClusterGuard GUARD =
-            new ClusterGuard(ENVIRONMENT, registry(), new ClientTrust(Optional.empty()));
+            new ClusterGuard(ENVIRONMENT, registry(), ClientTrust.of(ENVIRONMENT.config(), Optional.empty()));
     private static final ServletChannel CHANNEL = channel();
 
     /** Jazzer's entry. */

@@ -128,6 +128,7 @@ public final class PeerTlsOptions {
         boolean onlyDials =
                 !clientCertAuth && !arePlain(dialed) && listeners.values().stream().allMatch(PeerTlsOptions::arePlain);
         boolean expectsHttps = certFile != null && !onlyDials;
+        requires(CRL_FILE, crlFile != null && expectsHttps, CLIENT_CERT_AUTH, clientCertAuth);
         String expected = expectsHttps
                 ? "https, because " + (clientCertAuth ? CLIENT_CERT_AUTH : CERT_FILE) + " is set"
                 : "http, or " + CERT_FILE + " and " + KEY_FILE;
@@ -186,7 +187,7 @@ public final class PeerTlsOptions {
     private void checkFiles(PeerTls tls) {
         try {
             JettyRaftTransport.Builder builder = TransportOptions.scratchBuilder();
-            if (tls.hasCertificate()) {
+            if (clientCertAuth) {
                 builder.tls(tls);
             } else {
                 builder.dialTls(tls);

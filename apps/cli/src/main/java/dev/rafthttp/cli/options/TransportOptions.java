@@ -98,7 +98,7 @@ public final class TransportOptions {
             names = MAX_MESSAGE_BYTES,
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Maximum size of a message on a stream. Default: 1/8 of the heap, at most 512MiB.")
+            description = "Maximum size of a message. Default: 1/8 of the heap, at most 512MiB.")
     private @Nullable Long maxMessageBytes;
 
     @Option(
@@ -118,7 +118,9 @@ public final class TransportOptions {
 
     /** The validated settings, except for the forward proxy, which a relay uses only for some of its transports. */
     public TransportSettings settings() {
-        applyTo(scratchBuilder());
+        JettyRaftTransport.Builder scratch = scratchBuilder();
+        applyTo(scratch);
+        set(MAX_POST_BYTES, maxPostBytes, any -> scratch.limits());
         return TransportSettings.DEFAULT
                 .withEncoding(new PeerEncoding(checksums, loadCompression()))
                 .with(this::applyTo);

@@ -1,45 +1,107 @@
 package dev.rafthttp.internal.server.connector;
 
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
+import dev.rafthttp.tls.TlsVersion;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.SSLSession;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the certificates of a connection against the files of peer TLS: before its first request, and again when the files have
- * changed. The handshake alone is not enough. One that resumes a session checks nothing, and one in a user's own server checks
- * by that server's rules. Any thread.
+ * Enforces the TLS settings on an incoming connection: before its first request, and again when the files have changed.
+ * The handshake alone is not enough. One that resumes a session checks nothing, and an application's own server has its
+ * own rules, or no TLS at all. Any thread.
  */
 public final class ClientTrust {
     private static final String CHECKED_WITH = ClientTrust.class.getName();
-    private final Optional<TlsReloader> files;
 
-    /** @param files empty if there is no TLS */
-    public ClientTrust(Optional<TlsReloader> files) {
-        this.files = files.filter(tls -> tls.files().clientCertAuth());
+    private static final String NO_TLS = "its connection does not use TLS; if a proxy terminates TLS, use dialTls";
+    private static final String NO_CERTIFICATE = "it shows no certificate";
+
+    private final @Nullable TlsReloader files;
+    private final @Nullable TlsContext context;
+
+    private ClientTrust(@Nullable TlsReloader files, @Nullable TlsContext context) {
+        this.files = files;
+        this.context = context;
     }
 
-    /** Why the client is not trusted now, in words; empty if it is, or if clients need no certificate. */
+    static ClientTrust of(TlsReloader files) {
+        return new ClientTrust(files, null);
+    }
+
+    static ClientTrust of(TlsContext context) {
+        return new ClientTrust(null, context);
+    }
+
+    /** Enforces a transport's settings. If it listens without TLS, every client passes. */
+    public static ClientTrust of(TransportConfig config, Optional<TlsReloader> files) {
+        return config.isListenerPlain()
+                ? new ClientTrust(null, null)
+                : new ClientTrust(files.orElse(null), config.tlsContext().orElse(null));
+    }
+
+    /** Why the client is not trusted now; empty if it is. */
     public Optional<String> refusal(ConnectionMetaData connection) {
-        if (files.isEmpty()) {
+        if (files != null) {
+            return refusal(connection, files);
+        }
+        return context == null ? Optional.empty() : refusal(connection, context);
+    }
+
+    /** An SSLContext does not expose its trust, so only a handshake that it has made itself proves anything. */
+    private static Optional<String> refusal(ConnectionMetaData connection, TlsContext required) {
+        if (!(connection.getConnection().getEndPoint() instanceof SslConnection.SslEndPoint)) {
+            return Optional.of(NO_TLS);
+        }
+        if (!required.clientCertAuth()) {
             return Optional.empty();
         }
-        TlsMaterial now = files.get().material();
+        SslConnectionFactory handshakes = connection.getConnector().getConnectionFactory(SslConnectionFactory.class);
+        if (handshakes == null
+                || !required.context().equals(handshakes.getSslContextFactory().getSslContext())) {
+            return Optional.of("the server's connector does not use the transport's SSLContext");
+        }
+        return chainOf(connection).length == 0 ? Optional.of(NO_CERTIFICATE) : Optional.empty();
+    }
+
+    private static Optional<String> refusal(ConnectionMetaData connection, TlsReloader files) {
+        TlsMaterial now = files.material();
         Object before = connection.getAttribute(CHECKED_WITH);
         if (now.equals(before)) {
             return Optional.empty();
         }
-        X509Certificate[] chain = chainOf(connection);
-        if (chain.length == 0) {
-            return Optional.of("it shows no certificate");
+        Optional<String> refusal = versionRefusal(connection, files.files().minVersion());
+        if (refusal.isEmpty() && files.files().clientCertAuth()) {
+            X509Certificate[] chain = chainOf(connection);
+            if (chain.length == 0) {
+                return Optional.of(NO_CERTIFICATE);
+            }
+            refusal = before == null ? now.refusalOfNewClient(chain) : now.refusal(chain, false);
         }
-        Optional<String> refusal = before == null ? now.refusalOfNewClient(chain) : now.refusal(chain, false);
         if (refusal.isEmpty()) {
             connection.setAttribute(CHECKED_WITH, now);
         }
         return refusal;
+    }
+
+    private static Optional<String> versionRefusal(ConnectionMetaData connection, TlsVersion min) {
+        EndPoint.SslSessionData tls = connection.getConnection().getEndPoint().getSslSessionData();
+        SSLSession session = tls == null ? null : tls.sslSession();
+        if (session == null) {
+            return Optional.of(NO_TLS);
+        }
+        return List.of(min.andNewer()).contains(session.getProtocol())
+                ? Optional.empty()
+                : Optional.of("it uses " + session.getProtocol() + ", but the minimum is " + min);
     }
 
     /** The certificates that a client has shown, its own first; none if it has shown none, or there is no TLS. */

@@ -29,7 +29,7 @@ public final class ServerTls {
     /** Uses the files as they are now, and again whenever they have changed. */
     public ServerTls(TlsReloader files, LongSupplier nanoTime) {
         refused = new RefusedHandshakes(nanoTime);
-        trust = new ClientTrust(Optional.of(files));
+        trust = ClientTrust.of(files);
         tls.setNeedClientAuth(files.files().clientCertAuth());
         ReloadingTls.follow(files, tls, "clients that dial");
         // Otherwise the first connector would own it, and end the TLS of all others when that connector
@@ -40,7 +40,7 @@ public final class ServerTls {
     /** Uses a user's own context. */
     public ServerTls(TransportConfig.TlsContext given, LongSupplier nanoTime) {
         refused = new RefusedHandshakes(nanoTime);
-        trust = new ClientTrust(Optional.empty());
+        trust = ClientTrust.of(given);
         tls.setNeedClientAuth(given.clientCertAuth());
         tls.setSslContext(given.context());
         LifeCycle.start(tls);

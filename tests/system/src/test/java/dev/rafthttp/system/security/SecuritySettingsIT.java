@@ -1,0 +1,375 @@
+package dev.rafthttp.system.security;
+
+import static dev.rafthttp.relay.fixture.Relays.A;
+import static dev.rafthttp.relay.fixture.Relays.B;
+import static dev.rafthttp.relay.fixture.Relays.C;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.AccessLimits;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.admin.config.Experiment;
+import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.fixture.RecordingCallback;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.relay.Relay;
+import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.relay.proxy.Topology;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.support.TlsContexts;
+import dev.rafthttp.tls.AllowedPeers;
+import dev.rafthttp.tls.MemberBinding;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.tls.TlsVersion;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Each security setting holds for each way in, on each kind of server; or else it is rejected. Member a has all of the
+ * settings at once, and each client violates exactly one. The client that violates none shows that the requests work.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SecuritySettingsIT {
+    private static final int MAX_MESSAGE_BYTES = 4096;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String NOBODY = "https://127.0.0.1:1";
+
+    private enum Host {
+        OWN_SERVER,
+        /** The application's connector trusts more CAs, accepts TLS 1.2, and only asks for a certificate. */
+        MOUNTED_ON_LAX_SERVER,
+        RELAY_FRONTEND,
+        RELAY_UPLINK,
+        CONTEXT_ON_OWN_SERVER,
+        /** The application's connector has the transport's SSLContext, but only asks for a certificate. */
+        CONTEXT_MOUNTED,
+
+        // These cannot meet the settings, so they admit nobody.
+        MOUNTED_WITHOUT_TLS,
+        SERVER_TLS_MOUNTED_WITHOUT_TLS,
+        CONTEXT_MOUNTED_WITHOUT_TLS,
+        CONTEXT_MOUNTED_ON_LAX_SERVER;
+
+        boolean admitsAnybody() {
+            return compareTo(MOUNTED_WITHOUT_TLS) < 0;
+        }
+
+        boolean has(Way way) {
+            return switch (this) {
+                case RELAY_FRONTEND -> way == Way.POST || way == Way.SNAPSHOT || way == Way.PULL_STREAM;
+                case RELAY_UPLINK -> way != Way.PULL_STREAM;
+                default -> true;
+            };
+        }
+
+        boolean mustReject(Client client) {
+            if (!admitsAnybody()) {
+                return client == Client.VALID || client == Client.OTHER_CA;
+            }
+            return this == CONTEXT_ON_OWN_SERVER || this == CONTEXT_MOUNTED
+                    ? client == Client.NO_CERTIFICATE || client == Client.OTHER_CA
+                    : client != Client.VALID;
+        }
+    }
+
+    private enum Client {
+        VALID,
+        NO_CERTIFICATE,
+        OTHER_CA,
+        REVOKED,
+        NAME_NOT_ALLOWED,
+        OTHER_MEMBER,
+        OLD_VERSION
+    }
+
+    private final RecordingCallback raft = new RecordingCallback();
+    private final Map<Host, URI> urls = new EnumMap<>(Host.class);
+    private final Map<Client, SSLContext> contexts = new EnumMap<>(Client.class);
+    private final Deque<AutoCloseable> running = new ArrayDeque<>();
+    private final AtomicLong indexes = new AtomicLong();
+
+    private Path directory;
+    private PeerTls own;
+    private PeerTls strict;
+    private SSLContext lax;
+
+    @BeforeAll
+    void issueCertificates(@TempDir Path temporary) throws IOException {
+        directory = temporary;
+        TestCa ca = new TestCa("ca");
+        TestCa other = new TestCa("other");
+        Path both = Files.writeString(directory.resolve("both.pem"), ca.pem() + other.pem());
+        own = ca.mutual(directory, "own", "127.0.0.1");
+        PeerTls valid = ca.mutual(directory, "valid", "127.0.0.1");
+        PeerTls revoked = ca.mutual(directory, "revoked", "127.0.0.1");
+        Path crl = Files.writeString(
+                directory.resolve("crl.pem"),
+                TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
+        strict = own.refusingRevoked(crl)
+                .allowing(AllowedPeers.withCommonName("own", "valid", "revoked", "foreign", "elsewhere"))
+                .withMinVersion(TlsVersion.TLS_1_3);
+        lax = context(own, both);
+        contexts.put(Client.VALID, context(valid, both));
+        contexts.put(Client.NO_CERTIFICATE, TlsContexts.load(PeerTls.trusting(both)));
+        contexts.put(Client.OTHER_CA, context(other.mutual(directory, "foreign", "127.0.0.1"), both));
+        contexts.put(Client.REVOKED, context(revoked, both));
+        contexts.put(Client.NAME_NOT_ALLOWED, context(ca.mutual(directory, "service", "127.0.0.1"), both));
+        contexts.put(Client.OTHER_MEMBER, context(ca.mutual(directory, "elsewhere", "127.0.0.9"), both));
+        contexts.put(Client.OLD_VERSION, context(valid, both));
+    }
+
+    private static SSLContext context(PeerTls files, Path trusted) throws IOException {
+        return TlsContexts.load(files.withTrustedCa(trusted));
+    }
+
+    @AfterAll
+    void close() throws Exception {
+        for (AutoCloseable each : running) {
+            each.close();
+        }
+    }
+
+    private static Stream<Arguments> hostsAndWays() {
+        return Stream.of(Host.values())
+                .flatMap(host -> Stream.of(Way.values()).filter(host::has).map(way -> Arguments.of(host, way)));
+    }
+
+    static Stream<Arguments> violations() {
+        return hostsAndWays().map(Arguments::get).flatMap(pair -> Stream.of(Client.values())
+                .filter(((Host) pair[0])::mustReject)
+                .map(client -> Arguments.of(pair[0], pair[1], client)));
+    }
+
+    static Stream<Arguments> openWays() {
+        return hostsAndWays().filter(pair -> ((Host) pair.get()[0]).admitsAnybody());
+    }
+
+    @ParameterizedTest
+    @MethodSource("violations")
+    void shouldRejectAClientThatViolatesASetting(Host host, Way way, Client client) throws Exception {
+        Message message = message(way, 0);
+
+        assertThat(way.deliver(peer(host, way, client), message)).isIn(412, RawPeer.DISCONNECTED);
+
+        assertThat(raft.processed()).doesNotContain(message);
+    }
+
+    @ParameterizedTest
+    @MethodSource("openWays")
+    void shouldAdmitAValidClientButOnlyWithinTheMessageLimit(Host host, Way way) throws Exception {
+        RawPeer peer = peer(host, way, Client.VALID);
+        if (way == Way.PULL_STREAM) {
+            await().atMost(PATIENCE).until(() -> way.deliver(peer, message(way, 0)) == 200);
+            return;
+        }
+        deliver(peer, way);
+        Message oversized = message(way, MAX_MESSAGE_BYTES);
+
+        way.deliver(peer, oversized);
+
+        deliver(peer, way);
+        assertThat(raft.processed()).doesNotContain(oversized);
+    }
+
+    /** Sends further messages until one arrives, because a relay takes a stream only while it has the other half. */
+    private void deliver(RawPeer peer, Way way) {
+        long before = indexes.get();
+        await().atMost(PATIENCE).until(() -> {
+            way.deliver(peer, message(way, 0));
+            return raft.processed().stream().anyMatch(message -> message.getCommit() > before);
+        });
+    }
+
+    @Test
+    void shouldPullNoMessagesFromAPeerWithoutTlsWhenCertificatesAreRequired() {
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+                JettyRaftTransport plain = JettyRaftTransport.builder(B, Relays.CLUSTER)
+                        .peerDialect(Dialect.ETCD)
+                        .peer(A, NOBODY)
+                        .listen("127.0.0.1", 0)
+                        .build(new RecordingCallback());
+                JettyRaftTransport mutual =
+                        JettyRaftTransport.builder(A, Relays.CLUSTER).tls(own).build(raft)) {
+            plain.start();
+            mutual.start();
+
+            mutual.addPeer(B, plain.urls(), Dialect.ETCD);
+
+            await().atMost(PATIENCE)
+                    .until(() -> log.warnings().stream().anyMatch(line -> line.contains("cannot present a certificate")));
+            assertThat(plain.status().peers().get(0).lanes().values()).noneMatch(lane -> lane.attached());
+        }
+    }
+
+    @Test
+    void shouldRejectSettingsThatCouldNotHold() {
+        PeerTls serverOnly = PeerTls.of(own.certFile(), own.keyFile());
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
+
+        assertThatThrownBy(() -> builder.tls(serverOnly.refusingRevoked(strict.crlFile().orElseThrow())))
+                .hasMessageContaining("peers that dial need no certificate");
+        assertThatThrownBy(() -> builder.tls(serverOnly.boundBy(MemberBinding.byName("CN={id}"))))
+                .hasMessageContaining("peers that dial need no certificate");
+        assertThatThrownBy(() -> builder.dialTls(own)).hasMessageContaining("a plain listener cannot check one");
+        assertThatThrownBy(() -> member().maxPostBytes(2 * MAX_MESSAGE_BYTES).build(raft))
+                .hasMessageContaining("above the message limit");
+        try (JettyRaftTransport limited =
+                builder.access(AccessLimits.OF_JVM.withConnections(16)).build(raft)) {
+            assertThatThrownBy(() -> limited.mountOn(new ServletContextHandler("/")))
+                    .hasMessageContaining("cannot be enforced in another server");
+        }
+    }
+
+    private Message message(Way way, int padding) {
+        long index = indexes.incrementAndGet();
+        Message.Builder message = Message.newBuilder()
+                .setType(MessageType.MsgHeartbeat)
+                .setFrom(B.value())
+                .setTo(A.value())
+                .setTerm(1)
+                .setCommit(index)
+                .setContext(ByteString.copyFrom(new byte[padding]));
+        if (way == Way.SNAPSHOT || way == Way.UPLOAD) {
+            SnapshotMetadata.Builder metadata = SnapshotMetadata.newBuilder().setTerm(1).setIndex(index);
+            message.setType(MessageType.MsgSnap).setSnapshot(Snapshot.newBuilder().setMetadata(metadata));
+        }
+        return message.build();
+    }
+
+    /** Peer b pushes, and peer c pulls. */
+    private RawPeer peer(Host host, Way way, Client client) throws Exception {
+        if (!urls.containsKey(host)) {
+            urls.put(host, start(host));
+        }
+        return new RawPeer(
+                way == Way.PULL_STREAM ? C : B,
+                urls.get(host),
+                contexts.get(client),
+                client == Client.OLD_VERSION ? "TLSv1.2" : "TLSv1.3");
+    }
+
+    private URI start(Host host) throws Exception {
+        SSLContext context = TlsContexts.load(own);
+        return switch (host) {
+            case OWN_SERVER -> listen(member().tls(strict));
+            case MOUNTED_ON_LAX_SERVER -> mount(member().tls(strict), Optional.of(lax));
+            case RELAY_FRONTEND -> relay(false);
+            case RELAY_UPLINK -> relay(true);
+            case CONTEXT_ON_OWN_SERVER -> listen(member().sslContext(context, true));
+            case CONTEXT_MOUNTED -> mount(member().sslContext(context, true), Optional.of(context));
+            case MOUNTED_WITHOUT_TLS -> mount(member().tls(strict), Optional.empty());
+            case SERVER_TLS_MOUNTED_WITHOUT_TLS ->
+                mount(member().tls(PeerTls.of(own.certFile(), own.keyFile())), Optional.empty());
+            case CONTEXT_MOUNTED_WITHOUT_TLS -> mount(member().sslContext(context, true), Optional.empty());
+            case CONTEXT_MOUNTED_ON_LAX_SERVER -> mount(member().sslContext(context, true), Optional.of(lax));
+        };
+    }
+
+    private JettyRaftTransport.Builder member() {
+        return JettyRaftTransport.builder(A, Relays.CLUSTER)
+                .maxMessageBytes(MAX_MESSAGE_BYTES)
+                .unreachableTimeout(PATIENCE)
+                .peer(B, NOBODY);
+    }
+
+    private JettyRaftTransport started(JettyRaftTransport.Builder builder) throws IOException {
+        JettyRaftTransport transport = builder.snapshots(new FileSnapshotStore(Files.createTempDirectory(directory, "a")))
+                .build(raft);
+        running.push(transport);
+        transport.start();
+        return transport;
+    }
+
+    private URI listen(JettyRaftTransport.Builder builder) throws IOException {
+        JettyRaftTransport transport = started(builder.listen("127.0.0.1", 0));
+        transport.addPeer(C, List.of(URI.create(NOBODY)), Dialect.ETCD);
+        return transport.urls().get(0);
+    }
+
+    private URI mount(JettyRaftTransport.Builder builder, Optional<SSLContext> context) throws Exception {
+        JettyRaftTransport transport = started(builder);
+        transport.addPeer(C, List.of(URI.create(NOBODY)), Dialect.ETCD);
+        Server server = new Server();
+        SslContextFactory.Server tls = new SslContextFactory.Server();
+        tls.setWantClientAuth(true);
+        context.ifPresent(tls::setSslContext);
+        ServerConnector connector =
+                context.isPresent() ? new ServerConnector(server, 0, 1, tls) : new ServerConnector(server, 0, 1);
+        connector.setHost("127.0.0.1");
+        server.addConnector(connector);
+        ServletContextHandler servlets = new ServletContextHandler("/");
+        transport.mountOn(servlets);
+        server.setHandler(servlets);
+        running.push(server::stop);
+        server.start();
+        return URI.create((context.isPresent() ? "https" : "http") + "://127.0.0.1:" + connector.getLocalPort());
+    }
+
+    /** The relay has the settings. The member behind it has none beyond mutual TLS. */
+    private URI relay(boolean isBesideMember) throws IOException {
+        URI frontendOfA = freeUrl();
+        URI frontendOfB = freeUrl();
+        URI frontendOfC = freeUrl();
+        URI uplink = freeUrl();
+        JettyRaftTransport member = started(JettyRaftTransport.builder(A, Relays.CLUSTER)
+                .tls(own)
+                .unreachableTimeout(PATIENCE)
+                .peerDialect(Dialect.ETCD)
+                .peer(B, frontendOfB.toString())
+                .peer(C, frontendOfC.toString())
+                .listen("127.0.0.1", 0));
+        Relay relay = new Relay(Relays.options(
+                new Topology(
+                        Relays.CLUSTER,
+                        Optional.of(A).filter(any -> isBesideMember),
+                        Optional.of(uplink).filter(any -> isBesideMember),
+                        Optional.of(strict)),
+                TransportSettings.DEFAULT.with(
+                        builder -> builder.maxMessageBytes(MAX_MESSAGE_BYTES).unreachableTimeout(PATIENCE)),
+                Experiment.NONE,
+                Relays.member(A, frontendOfA, member.urls().get(0)),
+                Relays.member(B, frontendOfB, URI.create(NOBODY)),
+                Relays.member(C, frontendOfC, freeUrl())));
+        running.push(relay);
+        relay.start();
+        return isBesideMember ? uplink : frontendOfA;
+    }
+
+    private static URI freeUrl() {
+        return URI.create("https://127.0.0.1:" + FreeUrls.next().getPort());
+    }
+}

@@ -1,0 +1,100 @@
+package dev.rafthttp.system.security;
+
+import dev.rafthttp.raftpb.Message;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+import java.util.UUID;
+import java.util.zip.CRC32C;
+
+/** The requests by which a peer reaches a member, written by hand so that no check of our own client applies. */
+enum Way {
+    POST {
+        @Override
+        int deliver(RawPeer peer, Message message) {
+            return peer.request("POST /raft", "Content-Type: application/protobuf", message.toByteArray())
+                    .status();
+        }
+    },
+    PUSH_STREAM {
+        @Override
+        int deliver(RawPeer peer, Message message) {
+            return peer.stream("POST /raft/stream/message", framed(message)).status();
+        }
+    },
+    BATCH {
+        @Override
+        int deliver(RawPeer peer, Message message) {
+            String target = "POST /raft/stream/batch/message";
+            String headers = OCTETS + "\nX-Rafthttp-Offset: 0\nX-Rafthttp-Stream: " + UUID.randomUUID();
+            RawPeer.Response first = peer.request(target, headers + "\nX-Rafthttp-Position: first", new byte[0]);
+            return (first.isSuccess() ? peer.request(target, headers, framed(message)) : first).status();
+        }
+    },
+    SNAPSHOT {
+        @Override
+        int deliver(RawPeer peer, Message message) {
+            return peer.request("POST /raft/snapshot", OCTETS, framed(message)).status();
+        }
+    },
+    UPLOAD {
+        @Override
+        int deliver(RawPeer peer, Message message) {
+            byte[] bytes = message.toByteArray();
+            byte[] content = ByteBuffer.allocate(bytes.length + Long.BYTES)
+                    .put(bytes)
+                    .putLong(bytes.length)
+                    .array();
+            String name = "1-" + message.getSnapshot().getMetadata().getIndex();
+            RawPeer.Response offer =
+                    peer.request("POST /raft/snapshot/uploads", PARTIAL + "?0\nX-Rafthttp-Snapshot: " + name, new byte[0]);
+            if (offer.status() != 201) {
+                return offer.status();
+            }
+            String target = "PATCH " + URI.create(offer.location()).getPath();
+            peer.request(target, PARTIAL + "?0\nUpload-Offset: 0\nContent-Digest: " + crc32c(content), content);
+            String completion = "?1\nUpload-Offset: " + content.length + "\nRepr-Digest: " + sha256(content);
+            return peer.request(target, PARTIAL + completion, new byte[0]).status();
+        }
+    },
+    /** Takes the member's messages instead of bringing any. */
+    PULL_STREAM {
+        @Override
+        int deliver(RawPeer peer, Message message) {
+            return peer.request("GET /raft/stream/message/" + peer.id(), "Accept: */*", new byte[0])
+                    .status();
+        }
+    };
+
+    private static final String OCTETS = "Content-Type: application/octet-stream";
+    private static final String PARTIAL = "Content-Type: application/partial-upload\nUpload-Complete: ";
+
+    /** Returns the status of the request that failed, or else of the last one. */
+    abstract int deliver(RawPeer peer, Message message);
+
+    private static byte[] framed(Message message) {
+        byte[] bytes = message.toByteArray();
+        return ByteBuffer.allocate(Long.BYTES + bytes.length)
+                .putLong(bytes.length)
+                .put(bytes)
+                .array();
+    }
+
+    private static String crc32c(byte[] content) {
+        CRC32C crc = new CRC32C();
+        crc.update(content);
+        byte[] digest = ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array();
+        return "crc32c=:" + Base64.getEncoder().encodeToString(digest) + ":";
+    }
+
+    private static String sha256(byte[] content) {
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
+            return "sha-256=:" + Base64.getEncoder().encodeToString(digest) + ":";
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError(e);
+        }
+    }
+}
