@@ -45,7 +45,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     @Override
     public void tryStream(URI url, Consumer<Passage> result) {
         long timeoutNanos =
-                peer.detector().closeNanos(environment.config().streamTimeout().toNanos());
+                peer.detector().closeNanos(environment.config().timers().streamTimeout().toNanos());
         new StreamTrial(environment, http, headers, peer, url, timeoutNanos).run().thenAccept(result);
     }
 
@@ -63,7 +63,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
                 .headers(headers)
                 .timeout(
                         peer.detector()
-                                .dialNanos(environment.config().dialTimeout().toNanos()),
+                                .dialNanos(environment.config().timers().dialTimeout().toNanos()),
                         TimeUnit.NANOSECONDS)
                 .onResponseContent((response, content) -> refusal.add(content))
                 .send(result -> outcome.accept(

@@ -75,7 +75,7 @@ final class HttpSnapshots implements SnapshotClient {
         Request request = newRequest(delivery.url())
                 .method(HttpMethod.POST)
                 .path(Protocol.SNAPSHOT_PATH)
-                .idleTimeout(environment.config().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
+                .idleTimeout(environment.config().timers().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
         return new OutboundSnapshot(environment, peer, message, data, delivery, pacing, request);
     }
 

@@ -37,7 +37,7 @@ final class PeerConnections {
             Dialect dialect,
             boolean remote) {
         // As etcd's ConnReadTimeout, which applies to posts too.
-        long readNanos = environment.config().readTimeout().toNanos();
+        long readNanos = environment.config().timers().readTimeout().toNanos();
         poster = new HttpPoster(
                 http,
                 headers,

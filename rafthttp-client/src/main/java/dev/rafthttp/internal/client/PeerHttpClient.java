@@ -56,12 +56,12 @@ final class PeerHttpClient {
                 .map(given -> ClientTls.transport(given.context()))
                 .orElseGet(() -> ClientTls.transport(runtime.tls()));
         // Dials have their own deadline, which follows the link. A connection that outlasts one serves the next.
-        Duration connectTimeout = config.dialTimeout().multipliedBy(CONNECT_TIMEOUTS);
+        Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUTS);
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);
         connector.setExecutor(executor);
         connector.setConnectTimeout(connectTimeout);
-        Duration idle = idleTimeout(config.probeInterval());
+        Duration idle = idleTimeout(config.timers().probeInterval());
         connector.setIdleTimeout(idle);
         transport.setInvocationType(InvocationType.NON_BLOCKING);
         http = new AnyHostClient(transport);
@@ -76,7 +76,7 @@ final class PeerHttpClient {
         config.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
         http.setUserAgentField(null);
         http.setHttpCookieStore(new HttpCookieStore.Empty());
-        http.setSocketAddressResolver(new PeerAddresses(executor, scheduler, config.dialTimeout()));
+        http.setSocketAddressResolver(new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
     }
 
     HttpClient jetty() {

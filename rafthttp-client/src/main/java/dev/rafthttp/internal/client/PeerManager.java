@@ -504,7 +504,7 @@ public class PeerManager implements RaftTransport {
         return state != State.CLOSED
                 && !id.equals(config.memberId())
                 && peers.find(id.value()) == null
-                && introduced.size() < config.maxRemotes();
+                && introduced.size() < config.capacities().maxRemotes();
     }
 
     private boolean isRemote(MemberId id) {

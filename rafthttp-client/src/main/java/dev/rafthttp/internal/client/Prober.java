@@ -79,7 +79,7 @@ final class Prober {
 
     /** Begins to probe. Call once. */
     void start() {
-        long interval = environment.config().probeInterval().toNanos();
+        long interval = environment.config().timers().probeInterval().toNanos();
         // Begins after a random time, so that members that start together do not probe together.
         probes = environment.scheduler().repeat(this::probe, Backoff.jitter(interval, environment.random()), interval);
         if (closed) {
@@ -98,7 +98,7 @@ final class Prober {
         }
         skipped = 0;
         URI url = peer.urls().pick();
-        long interval = environment.config().probeInterval().toNanos();
+        long interval = environment.config().timers().probeInterval().toNanos();
         try {
             underWay = true;
             ask(url, interval);

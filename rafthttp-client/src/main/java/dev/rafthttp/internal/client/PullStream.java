@@ -151,7 +151,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
         try {
             StreamReceiver receiver =
-                    peer.accept(type, this, environment.config().readTimeout());
+                    peer.accept(type, this, environment.config().timers().readTimeout());
             accepted = receiver;
             Throwable closed = closeCause.get();
             if (closed != null) {

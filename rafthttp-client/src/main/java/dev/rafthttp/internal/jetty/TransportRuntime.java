@@ -156,9 +156,9 @@ public final class TransportRuntime implements AutoCloseable {
                         + " {} per post, {} per queue of a lane, {} for all that is being received",
                 config.memberId(),
                 Runtime.getRuntime().maxMemory(),
-                config.maxMessageBytes(),
-                config.maxPostBytes(),
-                config.queueBytes(),
+                config.limits().messageBytes(),
+                config.limits().postBytes(),
+                config.limits().queueBytes(),
                 environment.received().maxBytes());
     }
 
@@ -168,10 +168,10 @@ public final class TransportRuntime implements AutoCloseable {
      * @throws IllegalStateException if it has none
      */
     public void checkExecutor() {
-        if (config.executor().isPresent() && !executor.hasFreeThread(config.streamTimeout())) {
+        if (config.executor().isPresent() && !executor.hasFreeThread(config.timers().streamTimeout())) {
             throw new IllegalStateException(
                     "the executor of member " + config.memberId() + " has started no task within "
-                            + config.streamTimeout().toMillis()
+                            + config.timers().streamTimeout().toMillis()
                             + " ms: the client and each listening address keep one of its threads, so it needs more, as a cached pool has");
         }
     }
@@ -199,7 +199,7 @@ public final class TransportRuntime implements AutoCloseable {
     public synchronized CloseDeadline closing() {
         CloseDeadline begun = deadline;
         if (begun == null) {
-            begun = new CloseDeadline(config.closeTimeout().toMillis(), scheduler::nanoTime);
+            begun = new CloseDeadline(config.timers().closeTimeout().toMillis(), scheduler::nanoTime);
             deadline = begun;
             tls.ifPresent(TlsReloader::close);
         }

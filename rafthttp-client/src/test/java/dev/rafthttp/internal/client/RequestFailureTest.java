@@ -108,7 +108,7 @@ class RequestFailureTest {
             new Dialers(environment, new HttpConnector(environment, throwing(failure), headers, peer), peer).start();
             assertThat(requests).hasValue(2);
 
-            fixture.scheduler.advance(environment.config().redialMax());
+            fixture.scheduler.advance(environment.config().timers().redial().max());
 
             assertThat(requests).hasValueGreaterThanOrEqualTo(4);
             assertThat(log.texts()).contains("the message stream to peer b2 could not be dialled");

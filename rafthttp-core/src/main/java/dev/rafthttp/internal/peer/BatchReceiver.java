@@ -50,7 +50,7 @@ public final class BatchReceiver {
     BatchReceiver(PeerEnvironment environment, Function<InboundStream, StreamReceiver> accept) {
 
         this.scheduler = environment.scheduler();
-        this.holdNanos = environment.config().ackIdleInterval().toNanos();
+        this.holdNanos = environment.config().timers().ackIdleInterval().toNanos();
         this.mailbox = new Mailbox(environment.executor());
         this.receiver = accept.apply(new InboundStream() {
             @Override

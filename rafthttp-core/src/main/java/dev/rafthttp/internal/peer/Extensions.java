@@ -53,7 +53,7 @@ public record Extensions(
     }
 
     private static boolean allowsQuiet(TransportConfig config) {
-        return config.streamTimeout().compareTo(MIN_QUIET_TIMEOUT) >= 0;
+        return config.timers().streamTimeout().compareTo(MIN_QUIET_TIMEOUT) >= 0;
     }
 
     private static boolean wantsChecksums(TransportConfig config, boolean hasTls) {

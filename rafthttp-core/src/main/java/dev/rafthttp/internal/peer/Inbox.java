@@ -50,7 +50,7 @@ final class Inbox {
         this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
         this.backlogFull = backlogFull;
         FairQueue backlog =
-                new FairQueue(config.queueMessages(), config.queueBytes(), environment.scheduler()::nanoTime);
+                new FairQueue(config.capacities().queueMessages(), config.limits().queueBytes(), environment.scheduler()::nanoTime);
         this.dispatcher = new GroupDispatcher(backlog, environment.executor(), new Backlogged());
     }
 

@@ -143,12 +143,12 @@ public final class OutboundStream {
         this.sink = sink;
         this.encoder = encoder;
         this.acknowledged = acknowledged;
-        this.timeoutNanos = (acknowledged ? config.streamTimeout() : config.readTimeout()).toNanos();
+        this.timeoutNanos = (acknowledged ? config.timers().streamTimeout() : config.timers().readTimeout()).toNanos();
         this.heartbeatNanos =
-                acknowledged ? config.linkHeartbeatInterval().toNanos() : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
+                acknowledged ? config.timers().linkHeartbeatInterval().toNanos() : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
         this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos));
         // Under backpressure no link heartbeat is read, and only the reader's timer acknowledges.
-        Duration ackIdle = config.ackIdleInterval();
+        Duration ackIdle = config.timers().ackIdleInterval();
         this.idleAllowanceNanos =
                 Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
         this.rideNanos = extensions.isQuiet() ? heartbeatNanos / 2 : 0;

@@ -183,8 +183,8 @@ public final class Peer {
     /** The period of a peer's one timer. It decides how late a link heartbeat, an acknowledgement or the end of a silent stream is. */
     static long tickNanos(TransportConfig config) {
         long shortest = Math.min(
-                config.linkHeartbeatInterval().toNanos(), config.readTimeout().toNanos());
-        return Math.min(shortest / TICKS_PER_INTERVAL, config.ackInterval().toNanos());
+                config.timers().linkHeartbeatInterval().toNanos(), config.timers().readTimeout().toNanos());
+        return Math.min(shortest / TICKS_PER_INTERVAL, config.timers().ackInterval().toNanos());
     }
 
     /** Begins to keep the peer's streams alive, and to close silent ones. To be called once. */
@@ -211,7 +211,7 @@ public final class Peer {
         long inboundSilence = Math.min(
                 inbound(StreamType.MSGAPP).silenceNanos(now),
                 inbound(StreamType.MESSAGE).silenceNanos(now));
-        boolean isHeard = inboundSilence < environment.config().readTimeout().toNanos();
+        boolean isHeard = inboundSilence < environment.config().timers().readTimeout().toNanos();
         message.tick(now, mayCut, isHeard);
         mailbox.execute(() -> {
             watch(dialect == Dialect.PUSH ? outboundSilence(now) : inboundSilence, mayCut);
@@ -249,7 +249,7 @@ public final class Peer {
         // In etcd's dialect one late link heartbeat is enough for a report. The status waits for the second.
         long inactive = dialect == Dialect.PUSH
                 ? report
-                : Math.min(2 * report, environment.config().readTimeout().toNanos() / 10 * 9);
+                : Math.min(2 * report, environment.config().timers().readTimeout().toNanos() / 10 * 9);
         if (mayReport && suspicion == Suspicion.REPORTED && silenceNanos >= inactive) {
             suspicion = Suspicion.INACTIVE;
             stats.unresponsive(silenceNanos);
@@ -366,7 +366,7 @@ public final class Peer {
 
     private int maxBytes(Lane lane) {
         TransportConfig config = environment.config();
-        return lane == Lane.PIPELINE ? config.maxPostBytes() : config.maxMessageBytes();
+        return lane == Lane.PIPELINE ? config.limits().postBytes() : config.limits().messageBytes();
     }
 
     /** Queues a message on a lane. Returns why it was not queued, or null if it was. */
@@ -393,7 +393,7 @@ public final class Peer {
     private boolean isLongFallback(MessageType type, int bytes) {
         return type == MessageType.MsgApp
                 && bytes > FALLBACK_BYTES
-                && bytes <= environment.config().maxPostBytes();
+                && bytes <= environment.config().limits().postBytes();
     }
 
     /**
@@ -434,14 +434,14 @@ public final class Peer {
     }
 
     private FrameEncoder encoder(StreamType type, StreamLimits limits) {
-        int maxBytes = Math.min(environment.config().maxMessageBytes(), limits.maxMessageBytes());
+        int maxBytes = Math.min(environment.config().limits().messageBytes(), limits.maxMessageBytes());
         return type == StreamType.MSGAPP
                 ? new MsgAppV2Encoder(environment.config().memberId().value(), id.value(), new FrameLimits(maxBytes))
                 : new MessageEncoder();
     }
 
     private FrameDecoder decoder(StreamType type, Extensions extensions) {
-        FrameLimits limits = new FrameLimits(environment.config().maxMessageBytes());
+        FrameLimits limits = new FrameLimits(environment.config().limits().messageBytes());
         AbstractFrameDecoder ordinary = type == StreamType.MSGAPP
                 ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits, received)
                 : new MessageDecoder(limits, received);
@@ -471,7 +471,7 @@ public final class Peer {
      */
     private boolean isAlive(StreamType type, Direction direction) {
         long silence =
-                ALIVE_HEARTBEATS * environment.config().linkHeartbeatInterval().toNanos();
+                ALIVE_HEARTBEATS * environment.config().timers().linkHeartbeatInterval().toNanos();
         StreamReceiver open = inbound(type).open();
         return direction == Direction.INBOUND
                 && open != null
@@ -571,7 +571,7 @@ public final class Peer {
      */
     public BatchReceiver acceptBatches(StreamType type, String id, DialNumber dial, Extensions extensions) {
         BatchReceiver receiver = new BatchReceiver(
-                environment, stream -> accept(type, stream, environment.config().streamTimeout(), dial, extensions));
+                environment, stream -> accept(type, stream, environment.config().timers().streamTimeout(), dial, extensions));
         batches.values().removeIf(BatchReceiver::isClosed);
         batches.put(type + id, receiver);
         return receiver;
@@ -640,7 +640,7 @@ public final class Peer {
      * @throws RaftTransportException if it cannot be sent now. This has been counted and reported
      */
     public SnapshotDelivery sendingSnapshot(long group, Message m, int ofGroup, int ofAll) {
-        int limit = environment.config().maxPostBytes();
+        int limit = environment.config().limits().postBytes();
         if (closed) {
             stats.dropped(Lane.PIPELINE, group, m, DropReason.CLOSED);
             throw new PeerUnreachableException("peer " + id + " has been removed or closed");

@@ -140,12 +140,12 @@ final class StreamDialer {
         this.type = type;
         this.byItself = environment.coupler().dialsByItself(peer.id(), type);
         // WIRE: in etcd's dialect the pause is the same each time. Jitter takes up to half.
-        long pull = config.pullRedial().multipliedBy(2).toNanos();
+        long pull = config.timers().redial().pull().multipliedBy(2).toNanos();
         this.backoff = peer.dialect() == Dialect.PUSH
-                ? new Backoff(config.redialMin().toNanos(), config.redialMax().toNanos(), environment.random())
+                ? new Backoff(config.timers().redial().min().toNanos(), config.timers().redial().max().toNanos(), environment.random())
                 : new Backoff(pull, pull, environment.random());
         this.nextTrialNanos = environment.scheduler().nanoTime();
-        this.maxAgeNanos = config.proxiedStreamAge().toNanos();
+        this.maxAgeNanos = config.timers().proxiedStreamAge().toNanos();
         this.notRenewedLog = new LogLimiter(environment.scheduler()::nanoTime);
     }
 
@@ -225,7 +225,7 @@ final class StreamDialer {
                 DialledStream dialled =
                         isBatched ? connector.newBatches(type, url, this) : connector.newStream(type, url, this, turn);
                 stream = dialled;
-                long limit = peer.detector().dialNanos(config.dialTimeout().toNanos() * patience);
+                long limit = peer.detector().dialNanos(config.timers().dialTimeout().toNanos() * patience);
                 deadline = after(limit, () -> dialled.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(limit)));
                 dialled.open();
             } catch (RuntimeException | Error e) {
@@ -451,7 +451,7 @@ final class StreamDialer {
         misdirected = cause instanceof ClusterMismatchException
                 || (cause.getCause() instanceof RefusalResponse response
                         && !Refusal.isFromMember(config.clusterId(), response::header));
-        patience = took < config.dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
+        patience = took < config.timers().dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
         logOncePerOutage(attempt.url, cause);
         if (cause instanceof RemovedMemberException removed) {
             environment.reports().removed(removed);
@@ -466,9 +466,9 @@ final class StreamDialer {
         }
         if (misdirected && !UrlHost.isLiteral(UrlHost.of(url).name())) {
             // The name may lead to the peer at any moment.
-            return config.redialMax().toNanos();
+            return config.timers().redial().max().toNanos();
         }
-        long refused = config.refusedRedial().toNanos();
+        long refused = config.timers().redial().afterRejection().toNanos();
         return refused + Backoff.jitter(refused, environment.random());
     }
 

@@ -33,7 +33,7 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
         long memory = budget.maxBytes();
         long fitting = Math.max(MemoryBudget.FREE_BYTES, memory - BLOCK_BUFFER_BYTES);
         long slots = Math.max(MIN_SLOTS, Math.min(GroupFrames.MAX_SLOTS, memory / BYTES_PER_SLOT));
-        return new StreamLimits((int) Math.min(config.maxMessageBytes(), fitting), (int) slots);
+        return new StreamLimits((int) Math.min(config.limits().messageBytes(), fitting), (int) slots);
     }
 
     /** Reads the headers of a request or response. One that is missing or malformed states no limit. */

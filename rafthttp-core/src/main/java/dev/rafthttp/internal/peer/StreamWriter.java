@@ -88,8 +88,8 @@ final class StreamWriter {
         this.writes = environment.writeScheduler();
         this.stats = stats;
         this.queue = new SendQueue(
-                config.queueMessages(),
-                config.queueBytes(),
+                config.capacities().queueMessages(),
+                config.limits().queueBytes(),
                 type == StreamType.MESSAGE,
                 clock,
                 evicted -> stats.dropped(lane, evicted.group(), evicted.message(), DropReason.QUEUE_FULL));
@@ -334,7 +334,7 @@ final class StreamWriter {
                 current.tick(nowNanos, mayCut, isPeerHeard);
             } else if (mayCut
                     && unattached == Phase.DETACHED
-                    && nowNanos - endedNanos >= config.dialTimeout().toNanos()) {
+                    && nowNanos - endedNanos >= config.timers().dialTimeout().toNanos()) {
                 detachIfUnattached();
             }
         });

@@ -331,7 +331,7 @@ final class InboundUpload {
     private Message extract(MemoryBudget.Charge charge, Path taken) throws IOException {
         long end = file.length() - Long.BYTES;
         long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
-        int limit = environment.config().maxPostBytes();
+        int limit = environment.config().limits().postBytes();
         if (bytes < 0 || bytes > Math.min(limit, end)) {
             throw new SnapshotRejectedException(
                     Refusal.SNAPSHOT_NO_MESSAGE,
@@ -361,7 +361,7 @@ final class InboundUpload {
     private Message parse(ByteString encoded, MemoryBudget.Charge charge) throws SnapshotRejectedException {
         Message message;
         try {
-            message = SnapshotMessages.parse(encoded, environment.config().maxPostBytes(), charge);
+            message = SnapshotMessages.parse(encoded, environment.config().limits().postBytes(), charge);
         } catch (IOException | FrameTooLargeException e) {
             throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }

@@ -44,7 +44,7 @@ public final class SnapshotScheduler {
 
     public SnapshotScheduler(TransportConfig config, Clock clock) {
         this.clock = clock;
-        slotsPerPeer = config.concurrentSnapshots();
+        slotsPerPeer = config.capacities().concurrentSnapshots();
         setRate(config.snapshotRate());
     }
 

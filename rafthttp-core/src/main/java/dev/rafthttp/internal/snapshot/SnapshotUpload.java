@@ -519,10 +519,10 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     private void checkTimeouts() {
         long now = scheduler.nanoTime();
-        long timeout = environment.config().snapshotTimeout().toNanos();
+        long timeout = environment.config().timers().snapshotTimeout().toNanos();
         long silence = patience
                 * peer.detector()
-                        .closeNanos(environment.config().streamTimeout().toNanos());
+                        .closeNanos(environment.config().timers().streamTimeout().toNanos());
         if (now - workNanos > timeout || (now - progressNanos) / PENDING_TIMEOUTS > timeout) {
             fail(error(
                     "has made no progress for " + TimeUnit.NANOSECONDS.toMillis(now - progressNanos) + " ms, at byte "

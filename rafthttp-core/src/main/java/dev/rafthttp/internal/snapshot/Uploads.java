@@ -87,7 +87,7 @@ public final class Uploads {
     }
 
     private long timeoutNanos() {
-        return environment.config().snapshotTimeout().toNanos();
+        return environment.config().timers().snapshotTimeout().toNanos();
     }
 
     /** The largest body of a part. */

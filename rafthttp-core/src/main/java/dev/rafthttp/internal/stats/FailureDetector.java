@@ -44,14 +44,14 @@ public final class FailureDetector {
 
     /** The silence, in nanoseconds, after which Raft is told that the peer is unreachable. */
     public synchronized long reportNanos(Dialect dialect) {
-        long floor = config.unreachableTimeout().toNanos();
+        long floor = config.timers().unreachableTimeout().toNanos();
         // WIRE: an idle stream of batches is acknowledged once per link heartbeat. etcd writes one every third of its
         // read timeout.
         long adjusted = dialect == Dialect.PUSH
                 ? Math.min(
-                        Math.max(floor, 2 * config.linkHeartbeatInterval().toNanos()),
-                        config.streamTimeout().toNanos())
-                : Math.max(floor, config.readTimeout().toNanos() / 100 * 38);
+                        Math.max(floor, 2 * config.timers().linkHeartbeatInterval().toNanos()),
+                        config.timers().streamTimeout().toNanos())
+                : Math.max(floor, config.timers().readTimeout().toNanos() / 100 * 38);
         return adjusted + Math.min(MAX_MARGIN_NANOS, 3 * lowest);
     }
 

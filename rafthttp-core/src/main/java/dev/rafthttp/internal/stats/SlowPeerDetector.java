@@ -91,8 +91,8 @@ final class SlowPeerDetector {
     }
 
     SlowPeerDetector(TransportConfig config, long nowNanos) {
-        this.limitNanos = config.slowDelay().toNanos();
-        this.intervalNanos = config.linkHeartbeatInterval().toNanos();
+        this.limitNanos = config.timers().slowDelay().toNanos();
+        this.intervalNanos = config.timers().linkHeartbeatInterval().toNanos();
         this.lanes = Stream.of(Lane.values()).map(Measured::new).toArray(Measured[]::new);
         this.usual = new Lowest(nowNanos);
         this.evaluatedNanos = nowNanos;

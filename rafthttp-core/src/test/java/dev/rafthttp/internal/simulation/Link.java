@@ -203,19 +203,19 @@ final class Link implements PeerListener {
         for (Lane lane : Lane.values()) {
             LaneStatus status = Objects.requireNonNull(lanes.get(lane));
             accounted += status.queuedMessages() + status.sent();
-            int maxMessages = lane == Lane.PIPELINE ? owner.config.pipelineQueue() : owner.config.queueMessages();
+            int maxMessages = lane == Lane.PIPELINE ? owner.config.capacities().pipelineQueue() : owner.config.capacities().queueMessages();
             require(
                     hasGroups
-                            ? status.queuedBytes() <= 2 * owner.config.queueBytes()
+                            ? status.queuedBytes() <= 2 * owner.config.limits().queueBytes()
                             : status.queuedMessages() <= maxMessages
-                                    && status.queuedBytes() <= owner.config.queueBytes(),
+                                    && status.queuedBytes() <= owner.config.limits().queueBytes(),
                     "a queue is above its bounds");
             require(
                     status.delivered() + status.inDoubt() <= status.sent(),
                     "more is delivered or in doubt than was sent");
         }
         long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).underWay();
-        require(posts <= owner.config.pipelineInFlight(), "too many posts are in flight");
+        require(posts <= owner.config.capacities().pipelineInFlight(), "too many posts are in flight");
         // A post that has left the queue counts as sent only when it has a connection.
         require(
                 accounted <= offered && offered - accounted <= posts + snapshotsUnderWay,

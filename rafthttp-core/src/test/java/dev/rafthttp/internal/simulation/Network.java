@@ -365,7 +365,7 @@ final class Network {
                     far.resume();
                 }
             };
-            StreamReceiver receiver = sender.accept(type, connection, far.owner.config.streamTimeout(), dial, agreed);
+            StreamReceiver receiver = sender.accept(type, connection, far.owner.config.timers().streamTimeout(), dial, agreed);
             AckWriter acks = receiver.acknowledgeTo(far::write, agreed.hasFullAcks(), far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
@@ -548,7 +548,7 @@ final class Network {
                 return;
             }
             try {
-                StreamReceiver receiver = peer.accept(type, near(), client.config.readTimeout());
+                StreamReceiver receiver = peer.accept(type, near(), client.config.timers().readTimeout());
                 receive(near(), receiver, () -> close(new EOFException("the peer ended the stream")));
                 receiver.begin();
                 opened(receiver::close);

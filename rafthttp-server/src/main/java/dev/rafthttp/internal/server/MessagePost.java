@@ -62,7 +62,7 @@ final class MessagePost implements ContentReader.Sink {
         this.exchange = exchange;
         this.connection = connection;
         this.charge = charge;
-        this.body = new BodyBuffer(environment, environment.config().maxPostBytes(), announcedBytes, charge);
+        this.body = new BodyBuffer(environment, environment.config().limits().postBytes(), announcedBytes, charge);
     }
 
     @Override
@@ -164,7 +164,7 @@ final class MessagePost implements ContentReader.Sink {
                 throw new RefusedException(
                         Refusal.CHECKSUM_MISMATCH, "its " + encoded.size() + " bytes were altered on their way");
             }
-            FrameLimits limits = new FrameLimits(environment.config().maxPostBytes());
+            FrameLimits limits = new FrameLimits(environment.config().limits().postBytes());
             // Protobuf copies the data out of these bytes.
             charge.cover(
                     encoded.size() + DecodedSize.of(Message.getDescriptor(), encoded, 0, limits.maxDecodedBytes()));

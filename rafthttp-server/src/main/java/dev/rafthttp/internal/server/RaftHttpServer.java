@@ -152,7 +152,7 @@ public final class RaftHttpServer implements AutoCloseable {
 
     private static Duration idleTimeout(TransportConfig config) {
         long streamMillis =
-                Math.max(config.streamTimeout().toMillis(), config.readTimeout().toMillis());
+                Math.max(config.timers().streamTimeout().toMillis(), config.timers().readTimeout().toMillis());
         return Duration.ofMillis(Math.max(IDLE_MILLIS, IDLE_STREAM_TIMEOUTS * streamMillis));
     }
 
@@ -214,7 +214,7 @@ public final class RaftHttpServer implements AutoCloseable {
     }
 
     private CloseDeadline ownDeadline() {
-        return new CloseDeadline(config.closeTimeout().toMillis(), clock::nanoTime);
+        return new CloseDeadline(config.timers().closeTimeout().toMillis(), clock::nanoTime);
     }
 
     /**

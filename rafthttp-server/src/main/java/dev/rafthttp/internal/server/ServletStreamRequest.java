@@ -101,7 +101,7 @@ final class ServletStreamRequest implements StreamRequest {
             receiver = peer.accept(
                     type,
                     stream,
-                    environment.config().streamTimeout(),
+                    environment.config().timers().streamTimeout(),
                     DialNumber.of(core.getHeaders()::get),
                     extensions);
         } catch (PeerUnreachableException removedMeanwhile) {

@@ -112,7 +112,7 @@ final class SnapshotServlet extends HttpServlet {
     private CompletionStage<Void> receive(
             SnapshotBody body, MemoryBudget.Charge charge, Optional<Peer> sender, HttpServletRequest request)
             throws RefusedException {
-        Message message = body.readMessage(environment.config().maxPostBytes(), charge);
+        Message message = body.readMessage(environment.config().limits().postBytes(), charge);
         Peer peer = guard.checkSnapshot(message, sender, request);
         if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
             throw notSaved(new IOException("checksums are required, so the snapshot must come as an upload"));
