@@ -1,17 +1,16 @@
 package dev.rafthttp.internal.tls;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HexFormat;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +22,7 @@ final class TlsLoader {
     static final int MAX_FILE_BYTES = 1 << 20;
 
     private final PeerTls tls;
-    private final MessageDigest digest = sha256();
+    private final Map<Path, ByteString> contents = new HashMap<>();
     private final Map<TlsFile, TlsValidationError> errors = new EnumMap<>(TlsFile.class);
 
     TlsLoader(PeerTls tls) {
@@ -46,41 +45,10 @@ final class TlsLoader {
             throw new TlsFilesException(new ArrayList<>(errors.values()));
         }
         return new TlsMaterial(
-                fingerprint(),
+                Map.copyOf(contents),
                 chain.stream().findFirst(),
                 key == null ? List.of() : List.of(new OwnCertificate(chain, key)),
                 PeerTrust.of(trusted, tls.allowed(), revoked));
-    }
-
-    /** A hash of the bytes in all files; empty if a file cannot be read. */
-    static Optional<String> fingerprint(PeerTls tls) {
-        TlsLoader reader = new TlsLoader(tls);
-        try {
-            if (tls.hasCertificate()) {
-                reader.content(TlsFile.CERTIFICATE, tls.certFile());
-                reader.content(TlsFile.KEY, tls.keyFile());
-            }
-            if (tls.trustedCaFile().isPresent()) {
-                reader.content(TlsFile.TRUSTED_CA, tls.trustedCaFile().get());
-            }
-            if (tls.crlFile().isPresent()) {
-                reader.content(TlsFile.CRL, tls.crlFile().get());
-            }
-            return Optional.of(reader.fingerprint());
-        } catch (IOException | InvalidPemException toldOfByLoad) {
-            return Optional.empty();
-        }
-    }
-
-    private String fingerprint() {
-        return HexFormat.of().formatHex(digest.digest());
-    }
-
-    private byte[] content(TlsFile file, Path path) throws IOException, InvalidPemException {
-        byte[] content = content(path);
-        digest.update((byte) file.ordinal());
-        digest.update(content);
-        return content;
     }
 
     static byte[] content(Path path) throws IOException, InvalidPemException {
@@ -103,7 +71,10 @@ final class TlsLoader {
 
     private <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
         try {
-            return Optional.of(format.parse(content(file, path)));
+            byte[] content = content(path);
+            // The first of two readings, so that a file that changes between them is loaded again.
+            contents.putIfAbsent(path, ByteString.copyFrom(content));
+            return Optional.of(format.parse(content));
         } catch (NoSuchFileException e) {
             error(file, path, "is not there");
         } catch (IOException e) {
@@ -134,13 +105,5 @@ final class TlsLoader {
 
     private void error(TlsFile file, Path path, String problem) {
         errors.putIfAbsent(file, new TlsValidationError(file, path, problem));
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
     }
 }

@@ -1,22 +1,30 @@
 package dev.rafthttp.internal.tls;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.tls.PeerTls;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
 /** What the files of peer TLS held at one moment. Immutable. */
 public final class TlsMaterial {
-    private final String fingerprint;
+    private final Map<Path, ByteString> contents;
     private final Optional<X509Certificate> certificate;
     private final KeyManager[] own;
     private final PeerTrust trust;
 
-    TlsMaterial(String fingerprint, Optional<X509Certificate> certificate, List<KeyManager> own, PeerTrust trust) {
-        this.fingerprint = fingerprint;
+    TlsMaterial(
+            Map<Path, ByteString> contents,
+            Optional<X509Certificate> certificate,
+            List<KeyManager> own,
+            PeerTrust trust) {
+        this.contents = contents;
         this.certificate = certificate;
         this.own = own.toArray(KeyManager[]::new);
         this.trust = trust;
@@ -81,17 +89,16 @@ public final class TlsMaterial {
     }
 
     /** Whether the files still hold the same bytes. Blocks while it reads them. */
-    public boolean isStillIn(PeerTls tls) {
-        return TlsLoader.fingerprint(tls).filter(fingerprint::equals).isPresent();
-    }
-
-    /** Reads the files, and returns everything that is wrong with them now; empty if they can be used. */
-    public static List<TlsValidationError> errorsIn(PeerTls tls) {
+    public boolean isCurrent() {
         try {
-            load(tls);
-            return List.of();
-        } catch (TlsFilesException e) {
-            return e.errors();
+            for (Map.Entry<Path, ByteString> file : contents.entrySet()) {
+                if (!file.getValue().equals(ByteString.copyFrom(TlsLoader.content(file.getKey())))) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (IOException | InvalidPemException reportedByTheNextLoad) {
+            return false;
         }
     }
 }

@@ -127,7 +127,7 @@ public final class TlsReloader {
 
     private void reloadIfChanged() {
         try {
-            if (!material.isStillIn(tls)) {
+            if (!material.isCurrent()) {
                 replace(TlsMaterial.load(tls));
             }
             lastComplaint = "";

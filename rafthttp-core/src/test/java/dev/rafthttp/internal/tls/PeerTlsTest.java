@@ -101,7 +101,7 @@ class PeerTlsTest {
         PeerTls tls = files(one.certificatePem(), format.changes.apply(key), ca.pem());
 
         assertThat(key).contains(format.pkcs8 ? "BEGIN PRIVATE KEY" : " PRIVATE KEY");
-        assertThat(TlsMaterial.errorsIn(tls)).isEmpty();
+        assertThat(TlsErrors.in(tls)).isEmpty();
         assertThat(TlsMaterial.load(tls).newContext()).isNotNull();
     }
 
@@ -109,12 +109,12 @@ class PeerTlsTest {
     void shouldTakeOneFileWhenItHoldsBothCertificateAndKey() throws Exception {
         Path both = write("both.pem", issued.keyPem() + issued.certificatePem());
 
-        assertThat(TlsMaterial.errorsIn(PeerTls.of(both, both))).isEmpty();
+        assertThat(TlsErrors.in(PeerTls.of(both, both))).isEmpty();
     }
 
     @Test
     void shouldTakeAChainWhenTheIssuerFollows() throws Exception {
-        assertThat(TlsMaterial.errorsIn(files(issued.certificatePem() + ca.pem(), issued.keyPem(), ca.pem())))
+        assertThat(TlsErrors.in(files(issued.certificatePem() + ca.pem(), issued.keyPem(), ca.pem())))
                 .isEmpty();
     }
 
@@ -122,7 +122,7 @@ class PeerTlsTest {
     void shouldNameEveryFileAtOnceWhenNoneCanBeUsed() throws Exception {
         PeerTls tls = files(issued.keyPem(), "nothing", ca.pem().substring(0, 100));
 
-        assertThat(TlsMaterial.errorsIn(tls))
+        assertThat(TlsErrors.in(tls))
                 .extracting(TlsValidationError::file, TlsValidationError::path, TlsValidationError::problem)
                 .containsExactly(
                         tuple(TlsFile.CERTIFICATE, tls.certFile(), "holds no certificate"),
@@ -167,7 +167,7 @@ class PeerTlsTest {
     private void assertProblem(String key, String problem) throws IOException {
         PeerTls tls = files(issued.certificatePem(), key, ca.pem());
 
-        List<TlsValidationError> errors = TlsMaterial.errorsIn(tls);
+        List<TlsValidationError> errors = TlsErrors.in(tls);
 
         assertThat(errors).singleElement().satisfies(error -> {
             assertThat(error.file()).isEqualTo(TlsFile.KEY);
@@ -179,7 +179,7 @@ class PeerTlsTest {
     void shouldSayThatItIsDamagedWhenACertificateIs() throws Exception {
         String damaged = issued.certificatePem().replaceFirst("-----\nMII.{20}", "-----\nMIIBAAAAAAAAAAAAAAAAAAA");
 
-        assertThat(TlsMaterial.errorsIn(files(damaged, issued.keyPem(), ca.pem())))
+        assertThat(TlsErrors.in(files(damaged, issued.keyPem(), ca.pem())))
                 .singleElement()
                 .satisfies(error -> assertThat(error.problem()).startsWith("holds a certificate that is damaged: "));
     }
@@ -188,7 +188,7 @@ class PeerTlsTest {
     void shouldRefuseItWhenAFolderOrAFileOfAnySizeIsGiven() throws Exception {
         Path large = write("large.pem", "x".repeat((1 << 20) + 1));
 
-        assertThat(TlsMaterial.errorsIn(PeerTls.of(folder, large)))
+        assertThat(TlsErrors.in(PeerTls.of(folder, large)))
                 .extracting(TlsValidationError::problem)
                 .satisfiesExactly(
                         problem -> assertThat(problem).startsWith("cannot be read: "),

@@ -101,11 +101,11 @@ class RevokedCertificatesTest {
         PeerTls tls = ca.mutual(folder, "member", "127.0.0.1").refusingRevoked(file);
         TlsMaterial material = TlsMaterial.load(tls);
 
-        assertThat(material.isStillIn(tls)).isTrue();
+        assertThat(material.isCurrent()).isTrue();
         Files.write(file, ca.revoke(one).getEncoded());
-        assertThat(material.isStillIn(tls)).isFalse();
+        assertThat(material.isCurrent()).isFalse();
         Files.delete(file);
-        assertThat(TlsMaterial.errorsIn(tls))
+        assertThat(TlsErrors.in(tls))
                 .singleElement()
                 .satisfies(error -> assertThat(error.toString())
                         .startsWith("CRL file " + file + " is not there; expected a PEM or DER file"));

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.tls.TlsErrors;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ class SafeFilesTest {
 
     @Test
     void shouldRejectADeviceAsATlsFile() {
-        assertThat(TlsMaterial.errorsIn(PeerTls.mutual(ENDLESS, ENDLESS, ENDLESS)))
+        assertThat(TlsErrors.in(PeerTls.mutual(ENDLESS, ENDLESS, ENDLESS)))
                 .hasSize(3)
                 .allSatisfy(error -> assertThat(error.toString()).contains("not a regular file"));
     }

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.LogLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -70,7 +71,7 @@ public final class ConnectionLimiter implements Connection.Listener {
     private final Map<EndPoint, TrackedConnection> all = new HashMap<>();
     private final Set<TrackedConnection> unauthenticated = new LinkedHashSet<>();
     private final Map<String, Set<TrackedConnection>> unauthenticatedByAddress = new HashMap<>();
-    private final Map<Object, Set<TrackedConnection>> byMember = new HashMap<>();
+    private final Map<MemberId, Set<TrackedConnection>> byMember = new HashMap<>();
     private boolean isTicking;
     private @Nullable Scheduler scheduler;
 
@@ -315,16 +316,15 @@ public final class ConnectionLimiter implements Connection.Listener {
     /**
      * A peer has sent a request. Its connection is the member's from now on.
      *
-     * @param member the member's ID, or another user of the server that is not an unauthenticated client
      * @return false if the member uses all the connections that it may have. The request must then be refused
      */
-    public static boolean admit(Object member, ConnectionMetaData connection) {
+    public static boolean admit(MemberId member, ConnectionMetaData connection) {
         return !(connection.getAttribute(LIMITER) instanceof ConnectionLimiter limiter)
                 || limiter.admit(member, connection.getConnection().getEndPoint());
     }
 
     /** The same for the connections of one server. */
-    boolean admit(Object member, EndPoint endPoint) {
+    boolean admit(MemberId member, EndPoint endPoint) {
         Optional<TrackedConnection> unused = Optional.empty();
         synchronized (this) {
             TrackedConnection tracked = all.get(outermost(endPoint));

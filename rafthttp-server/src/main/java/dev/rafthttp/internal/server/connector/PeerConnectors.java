@@ -37,7 +37,7 @@ public final class PeerConnectors implements AutoCloseable {
      * How many connections may wait to be accepted. One more loses a second, until TCP tries again. Java's 50 are too few when all
      * members of a large cluster dial at the same moment.
      */
-    public static final int BACKLOG = 1024;
+    private static final int BACKLOG = 1024;
 
     private final HttpConfiguration http;
     private final Duration idleTimeout;

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server.connector;
 
+import dev.rafthttp.MemberId;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ final class TrackedConnection {
     final RequestRate rate;
 
     /** The member that the connection belongs to; null: an unauthenticated client. Guarded by {@link ConnectionLimiter}. */
-    @Nullable Object member;
+    @Nullable MemberId member;
 
     /** Reads the requests; null before Jetty has opened it. */
     private volatile @Nullable Connection http;
