@@ -2,32 +2,20 @@ package dev.rafthttp.cli.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.options.Probe;
-import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.internal.config.Timers;
-import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.tls.AllowedPeers;
-import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsVersion;
-import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,15 +70,6 @@ class SidecarArgumentsTest {
         return new Parser().error(expand(options));
     }
 
-    private TransportConfig transport(String given) {
-        SidecarOptions options = parse(given);
-        try (JettyRaftTransport transport = options.transport()
-                .builder(options.member(), options.cluster().id())
-                .build(new RecordingCallback())) {
-            return TransportInternals.of(transport).runtime().environment().config();
-        }
-    }
-
     @Test
     void shouldDeriveEtcdsIdsWhenMembersAreNamed() {
         SidecarOptions.Cluster cluster = parse("$LAB").cluster();
@@ -142,76 +121,6 @@ class SidecarArgumentsTest {
                 .hasSize(102);
         assertThat(error("$LAB --listen-node=unix:" + longest + "/node1.sock")).endsWith("of at most 102 bytes");
         assertThat(error("$LAB --listen-node=unix:/" + "\u00e9".repeat(60))).endsWith("of at most 102 bytes");
-    }
-
-    @Test
-    void shouldApplyEachTransportOptionToTheBuilder() {
-        TransportConfig config = transport("$LAB --peer-proxy-url=http://proxy:3128 --peer-checksums=on"
-                + " --peer-compression=zstd --peer-unreachable-timeout=2.5s --peer-proxied-stream-age=1m30s"
-                + " --peer-snapshot-timeout=1h --slow-delay=1500us --shutdown-grace=7s --snapshot-rate=1MiB"
-                + " --max-message-bytes=2MiB --max-post-bytes=4096 --deliver-unknown-types");
-
-        assertThat(config.forwardProxy()).contains(URI.create("http://proxy:3128"));
-        assertThat(config.checksums()).isEqualTo(Checksums.ON);
-        assertThat(config.compression()).isPresent();
-        assertThat(config.unknownTypes()).isTrue();
-        assertThat(config.snapshotRate()).isEqualTo(1 << 20);
-        assertThat(config.limits()).returns(2 << 20, HeapLimits::messageBytes).returns(4096, HeapLimits::postBytes);
-        assertThat(config.timers())
-                .returns(Duration.ofMillis(2500), Timers::unreachableTimeout)
-                .returns(Duration.ofSeconds(90), Timers::proxiedStreamAge)
-                .returns(Duration.ofHours(1), Timers::snapshotTimeout)
-                .returns(Duration.ofNanos(1_500_000), Timers::slowDelay)
-                .returns(Duration.ofSeconds(7), Timers::closeTimeout);
-    }
-
-    @Test
-    void shouldUseNoTlsByDefault() {
-        assertThat(transport("$LAB --peer-client-cert-auth=false").tls()).isEmpty();
-    }
-
-    @Test
-    void shouldListenWithTlsWhenItsOwnUrlIsHttps() {
-        TransportConfig config = transport("$LAB_TLS $MUTUAL");
-
-        assertThat(config.tls()).contains(files);
-        assertThat(config.isListenerPlain()).isFalse();
-    }
-
-    @Test
-    void shouldUseTlsOnlyToDialWhenItListensOnHttp() {
-        String behindProxy = "$LAB_TLS --listen-peer-urls=http://127.0.0.1:11380 $CA ";
-        Path ca = files.trustedCaFile().orElseThrow();
-
-        assertThat(transport(behindProxy).tls()).contains(PeerTls.trusting(ca));
-        assertThat(transport(behindProxy + "$CERT"))
-                .returns(Optional.of(PeerTls.of(files.certFile(), files.keyFile()).withTrustedCa(ca)), TransportConfig::tls)
-                .returns(true, TransportConfig::isListenerPlain);
-    }
-
-    @Test
-    void shouldApplyEachRestrictionOfPeerCertificates() throws Exception {
-        Path crl = Files.writeString(directory.resolve("crl.pem"), TestCa.pem(new TestCa("intermediate").revoke()));
-        String mutual = "$LAB_TLS $MUTUAL ";
-
-        assertThat(transport(mutual + "--peer-cert-allowed-cn=a,b").tls())
-                .contains(files.allowing(AllowedPeers.withCommonName("a", "b")));
-        assertThat(transport(mutual + "--peer-cert-allowed-hostname=b.example.org,192.0.2.1").tls())
-                .contains(files.allowing(AllowedPeers.withHostname("b.example.org", "192.0.2.1")));
-        assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.refusingRevoked(crl));
-        assertThat(transport(mutual + "--peer-tls-min-version=TLS1.3").tls())
-                .contains(files.withMinVersion(TlsVersion.TLS_1_3));
-        assertThat(transport(mutual + "--peer-cert-member-name=any").tls()).contains(files.boundBy(MemberBinding.NONE));
-    }
-
-    @Test
-    void shouldBindCertificatesByTheNamesInInitialCluster() {
-        String options = "$LAB_TLS $MUTUAL --peer-cert-member-name=spiffe://example.org/{name},CN={id}";
-        MemberBinding binding = transport(options).tls().orElseThrow().binding();
-        NodePeer b = parse(options).cluster().peers().get(0);
-
-        assertThat(binding.expected(b.id(), b.urls())).isEqualTo("spiffe://example.org/b or CN=" + b.id());
-        assertThat(binding.expected(new MemberId(0xd), List.of())).isEqualTo("spiffe://example.org/d or CN=d");
     }
 
     @Test

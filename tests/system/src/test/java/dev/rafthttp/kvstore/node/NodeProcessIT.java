@@ -113,6 +113,7 @@ class NodeProcessIT {
         bringBackANode();
         bringBackTheLeadersSidecar(stats);
         bringBackTheLeader(stats);
+        stopTheLeader(stats);
 
         load.stop();
         await().atMost(LIMIT).until(load::isDone);
@@ -181,11 +182,27 @@ class NodeProcessIT {
 
     private void bringBackTheLeader(WriteStats stats) {
         String leader = awaitLeader();
-        nodes.remove(leader).close();
+        NodeProcess killed = nodes.remove(leader);
+        // First, so that it cannot hand over.
+        killed.node().close();
+        killed.close();
         awaitMoreWrites(stats);
 
         startNode(leader);
         awaitMoreWrites(stats);
+    }
+
+    /** Repeated until it succeeds, because on a busy machine a transfer may time out. */
+    private void stopTheLeader(WriteStats stats) {
+        await("a leader that steps down before it ends").atMost(LIMIT).until(() -> {
+            String leader = awaitLeader();
+            NodeProcess stopped = nodes.remove(leader);
+            int term = stopped.node().term();
+            stopped.close();
+            startNode(leader);
+            awaitMoreWrites(stats);
+            return stopped.node().term() > term;
+        });
     }
 
     private void awaitMoreWrites(WriteStats stats) {
