@@ -22,8 +22,7 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.peer to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
     exports dev.rafthttp.internal.protocol to
             dev.rafthttp.client,
             dev.rafthttp.server;
@@ -38,6 +37,5 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.util to
             dev.rafthttp.client,
-            dev.rafthttp.server,
-            dev.rafthttp.sidecarclient;
+            dev.rafthttp.server;
 }

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,15 +45,16 @@ class TransportOptionsTest {
     private PeerTls files;
 
     @Command(name = "probe")
-    private static final class Parser implements Runnable {
+    private static final class Parser implements Callable<Integer> {
         @Mixin
         private final SidecarArguments arguments = new SidecarArguments();
 
         private SidecarOptions options;
 
         @Override
-        public void run() {
+        public Integer call() {
             options = arguments.options();
+            return 0;
         }
     }
 
