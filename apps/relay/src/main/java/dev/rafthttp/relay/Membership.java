@@ -3,9 +3,9 @@ package dev.rafthttp.relay;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Places;
+import dev.rafthttp.admin.config.LocalAddresses;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.admin.http.RejectedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.proxy.MemberProxies;
@@ -182,12 +182,12 @@ final class Membership {
 
     /** Whether a URL leads neither to this relay nor to another member. */
     boolean isFreeAsNextHop(MemberId id, URI url) {
-        return !Places.reaches(url, api)
+        return !LocalAddresses.reaches(url, api)
                 && all().stream()
                         .noneMatch(member ->
                                 (!member.id().equals(id) && member.nextHop().equals(url))
                                         || topology.listens(member).stream()
-                                                .anyMatch(listener -> Places.reaches(url, listener)));
+                                                .anyMatch(listener -> LocalAddresses.reaches(url, listener)));
     }
 
     /** Why a URL cannot be a frontend of a member; empty if it can, or is one. */
@@ -198,7 +198,7 @@ final class Membership {
         if (member.frontends().contains(url)) {
             return Optional.empty();
         }
-        if (Places.reaches(member.nextHop(), url)) {
+        if (LocalAddresses.reaches(member.nextHop(), url)) {
             return Optional.of("its peer URL " + url + " is its " + topology.nextHopName(member.id())
                     + ", so the other members bypass the relay");
         }
@@ -218,7 +218,7 @@ final class Membership {
      *
      * @throws IllegalArgumentException if another member has its name or one of its URLs, or a next hop would be this
      *     relay itself
-     * @throws RefusedRequestException if there are too many members
+     * @throws RejectedRequestException if there are too many members
      * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
@@ -242,7 +242,7 @@ final class Membership {
     private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
         int count = state.members.size();
         if (find(member.id()).isEmpty() && count >= max) {
-            throw RefusedRequestException.conflict(
+            throw RejectedRequestException.conflict(
                     count + 1 + " members: expected at most " + max + "");
         }
         named(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
@@ -313,7 +313,7 @@ final class Membership {
 
     private void checkLeadsElsewhere(RelayMember member, List<URI> listeners) {
         for (URI listener : listeners) {
-            if (Places.reaches(member.nextHop(), listener)) {
+            if (LocalAddresses.reaches(member.nextHop(), listener)) {
                 throw new IllegalArgumentException(topology.nextHopName(member.id()) + " \"" + member.nextHop()
                         + "\" of member " + member.id()
                         + ": expected a URL where the relay does not listen, as it does at "

@@ -17,7 +17,7 @@ import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
-import dev.rafthttp.admin.state.Folders;
+import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
@@ -41,7 +41,7 @@ public final class Relay implements Service {
     private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
 
     private final RelayOptions options;
-    private final Folders folders;
+    private final Directories folders;
     private final RelayThreads threads = new RelayThreads();
     private final PrometheusMetrics metrics = new PrometheusMetrics();
     private final EventLog log = new EventLog();
@@ -68,7 +68,7 @@ public final class Relay implements Service {
     public Relay(RelayOptions given, Consumer<Message> watch) {
         Map<MemberId, String> names = new ConcurrentHashMap<>();
         options = given.withTopology(given.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
-        folders = new Folders("the relay of cluster " + options.topology().cluster());
+        folders = new Directories("the relay of cluster " + options.topology().cluster());
         safety = new SafetyWatch(options.experiment(), log);
         traffic = new Traffic(
                 metrics::of,
@@ -125,9 +125,9 @@ public final class Relay implements Service {
             return Optional.empty();
         }
         try {
-            folders.take(Folders.STATE_DIR, options.storage().stateDir());
+            folders.take(Directories.STATE_DIR, options.storage().stateDir());
             return Optional.of(new FileSnapshotStore(
-                    folders.take(Folders.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
+                    folders.take(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
         } catch (RuntimeException e) {
             folders.close();
             throw e;
@@ -136,7 +136,7 @@ public final class Relay implements Service {
 
     private Membership read(Map<MemberId, String> names) {
         try {
-            return new Membership(names, options, folders.take(Folders.STATE_DIR, options.storage().stateDir()), proxies);
+            return new Membership(names, options, folders.take(Directories.STATE_DIR, options.storage().stateDir()), proxies);
         } catch (CannotRunException e) {
             folders.close();
             proxies.close();

@@ -8,7 +8,7 @@ import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.MemberResource;
-import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
@@ -89,7 +89,7 @@ final class RelayApi extends Handler.Abstract {
             return true;
         }
         switch (path) {
-            case "/v1/status" -> Json.get(request, response, callback, status.whole(RefusalLog.counts(request)));
+            case "/v1/status" -> Json.get(request, response, callback, status.whole(RejectionLog.counts(request)));
             case EventsApi.PATH -> events.handle(request, response, callback);
             case Tap.PATH -> tap.handle(request, response, callback);
             case FaultsApi.PATH -> faults.handle(request, response, callback);

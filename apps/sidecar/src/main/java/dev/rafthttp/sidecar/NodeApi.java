@@ -5,8 +5,8 @@ import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RefusalLog;
-import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.admin.http.RejectedRequestException;
+import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.json.MessageJson;
@@ -93,7 +93,7 @@ public final class NodeApi extends Handler.Wrapper {
             case FaultsApi.PATH -> faults.handle(request, response, callback);
             case SnapshotRateApi.PATH -> snapshotRate.handle(request, response, callback);
             case SafetyWatch.PATH -> safety.handle(request, response, callback);
-            case "/v1/status" -> Json.get(request, response, callback, status.whole(RefusalLog.counts(request)));
+            case "/v1/status" -> Json.get(request, response, callback, status.whole(RejectionLog.counts(request)));
             case MetricsApi.PATH -> metrics.handle(request, response, callback);
             case "/version" -> Json.get(request, response, callback, version);
             case Health.PATH -> health.handle(request, response, callback);
@@ -146,7 +146,7 @@ public final class NodeApi extends Handler.Wrapper {
             String type = BodyType.check(request, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE);
             boolean isFrames = type.equals(FrameBatch.CONTENT_TYPE);
             new RequestBody(request, isFrames ? new PostedFrames(posted) : new PostedJson(posted)).run();
-        } catch (RefusedRequestException e) {
+        } catch (RejectedRequestException e) {
             posted.refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
         }
     }

@@ -7,7 +7,7 @@ import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.sidecar.messages.DroppedGroups;
@@ -56,7 +56,7 @@ public final class NodeCallback implements RaftCallback {
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        tap.saw(Routed.receivedBy(member, envelope));
+        tap.saw(RoutedMessage.receivedBy(member, envelope));
         raft.saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
         return node.apply(envelope);
     }

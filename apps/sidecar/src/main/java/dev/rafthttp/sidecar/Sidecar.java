@@ -19,7 +19,7 @@ import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.safety.SafetyWatch;
-import dev.rafthttp.admin.state.Folders;
+import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
@@ -59,7 +59,7 @@ public final class Sidecar implements Service {
     private static final Duration SNAPSHOT_MAX_AGE = Duration.ofDays(1);
 
     private final SidecarOptions options;
-    private final Folders folders;
+    private final Directories folders;
     private final NodeInbox inbox;
     private final Optional<FaultInjector> faults;
     private final RemovedMembers removed = new RemovedMembers();
@@ -96,27 +96,27 @@ public final class Sidecar implements Service {
         SidecarOptions.Cluster cluster = options.cluster();
         HeapLimits limits = options.transport().limits();
         inbox = new NodeInbox(limits.queueBytes(), this::backlogFull);
-        folders = new Folders("the sidecar of member " + options.member());
+        folders = new Directories("the sidecar of member " + options.member());
         safety = new SafetyWatch(options.experiment(), log);
         tap = new Tap(safety::saw);
         raft = new RaftObserver(Optional.of(options.member()));
-        NodeEvents told = new NodeEvents(log, options.member(), cluster.names());
+        NodeEvents nodeEvents = new NodeEvents(log, options.member(), cluster.names());
         events = new EventsApi(log);
         faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
         Optional<NodeFaults> nodeFaults = faults.map(made -> new NodeFaults(made, options.member()));
         NodeCallback node = new NodeCallback(
                 nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put),
                 removed,
-                told,
-                new DroppedGroups(told, this::later),
+                nodeEvents,
+                new DroppedGroups(nodeEvents, this::later),
                 tap,
                 raft,
                 options.member());
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
-                folders.take(Folders.SNAPSHOT_DIR, options.storage().snapshotDir()),
+                folders.take(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()),
                 options.storage().snapshotQuota()));
         snapshotStore = new ReceivedSnapshots(files);
-        SnapshotEvents progress = new SnapshotEvents(told);
+        SnapshotEvents progress = new SnapshotEvents(nodeEvents);
         transport = orReleased(() -> transport(node, progress));
         peers = orReleased(() -> new Peers(
                 transport,
@@ -125,13 +125,13 @@ public final class Sidecar implements Service {
                 cluster.dialect(),
                 removed,
                 cluster.peers(),
-                folders.take(Folders.STATE_DIR, options.storage().stateDir()),
+                folders.take(Directories.STATE_DIR, options.storage().stateDir()),
                 ApiSettings.MAX_PEERS));
         outgoing = new Outgoing(
                 options.member(),
                 peers,
                 nodeFaults.map(made -> made.before(transport.streams())).orElse(transport.streams()),
-                told,
+                nodeEvents,
                 tap,
                 raft,
                 limits.receiveBytes());

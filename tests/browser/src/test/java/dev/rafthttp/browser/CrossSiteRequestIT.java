@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.rafthttp.admin.http.ApiServer;
-import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -97,7 +97,7 @@ class CrossSiteRequestIT {
     @Test
     void shouldKeepAPageFromTheApi() throws Exception {
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
-                LogLines refusals = LogLines.of(RefusalLog.class)) {
+                LogLines refusals = LogLines.of(RejectionLog.class)) {
             server.start();
 
             browse();

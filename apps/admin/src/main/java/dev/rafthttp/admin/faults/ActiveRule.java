@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -54,13 +54,13 @@ final class ActiveRule {
         return rule;
     }
 
-    private OneDirection of(Routed message) {
+    private OneDirection of(RoutedMessage message) {
         return directions.computeIfAbsent(
                 Direction.of(message), key -> new OneDirection(Objects.hash(seed, number, key.from(), key.to())));
     }
 
     /** Whether a message gets this rule's fault. */
-    boolean hit(Routed message, String type, Lane lane) {
+    boolean hit(RoutedMessage message, String type, Lane lane) {
         if (!rule.isFor(message, type, lane)) {
             return false;
         }
@@ -70,13 +70,13 @@ final class ActiveRule {
     }
 
     /** How long to delay a message. */
-    long delayNanos(Routed message) {
+    long delayNanos(RoutedMessage message) {
         return rule.delay().toNanos()
                 + (long) (rule.jitter().toNanos() * of(message).nextRandom());
     }
 
     /** How long a message has to wait so that its direction has no more bytes per second than allowed. */
-    long throttleNanos(Routed message) {
+    long throttleNanos(RoutedMessage message) {
         double seconds = (double) message.message().getSerializedSize() / rule.bytesPerSecond();
         return of(message).reserve(System.nanoTime(), (long) (seconds * TimeUnit.SECONDS.toNanos(1)));
     }

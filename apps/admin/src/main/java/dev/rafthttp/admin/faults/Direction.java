@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 
 /** From one member to another. */
 record Direction(long from, long to) {
-    static Direction of(Routed message) {
+    static Direction of(RoutedMessage message) {
         return new Direction(message.from(), message.to());
     }
 }

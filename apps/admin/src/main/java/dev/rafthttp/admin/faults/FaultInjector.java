@@ -5,7 +5,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,16 +47,16 @@ public final class FaultInjector implements AutoCloseable {
     }
 
     private record Sequence(Direction direction, long group) {
-        static Sequence of(Routed routed) {
+        static Sequence of(RoutedMessage routed) {
             return new Sequence(Direction.of(routed), routed.group());
         }
     }
 
     private static final class Waiting {
-        private final Routed routed;
+        private final RoutedMessage routed;
         private final MessagePath path;
 
-        Waiting(Routed routed, MessagePath path) {
+        Waiting(RoutedMessage routed, MessagePath path) {
             this.routed = routed;
             this.path = path;
         }
@@ -97,7 +97,7 @@ public final class FaultInjector implements AutoCloseable {
      *
      * @return is completed when the next message of the same stream may come
      */
-    public CompletionStage<Void> pass(Routed routed, MessagePath path) {
+    public CompletionStage<Void> pass(RoutedMessage routed, MessagePath path) {
         return fault(routed, routed.lane(), path).orElseGet(() -> send(routed, path));
     }
 
@@ -107,7 +107,7 @@ public final class FaultInjector implements AutoCloseable {
      * @param lane the lane on which the message came
      * @return empty if no rule hits it. The caller then sends it on
      */
-    public Optional<CompletionStage<Void>> fault(Routed routed, Lane lane, MessagePath path) {
+    public Optional<CompletionStage<Void>> fault(RoutedMessage routed, Lane lane, MessagePath path) {
         List<ActiveRule> rules = active.rules();
         if (rules.isEmpty()) {
             return Optional.empty();
@@ -131,7 +131,7 @@ public final class FaultInjector implements AutoCloseable {
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
             if ((action == FaultAction.DROP || action == FaultAction.CUT)
-                    && rule.hit(Routed.of(snapshot), type, Lane.PIPELINE)) {
+                    && rule.hit(RoutedMessage.of(snapshot), type, Lane.PIPELINE)) {
                 path.dropped(snapshot, LOST);
                 return true;
             }
@@ -139,7 +139,7 @@ public final class FaultInjector implements AutoCloseable {
         return false;
     }
 
-    private CompletionStage<Void> apply(ActiveRule rule, Routed routed, MessagePath path) {
+    private CompletionStage<Void> apply(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         switch (rule.rule().action()) {
             case DROP -> path.dropped(routed.message(), LOST);
             case CUT -> {
@@ -165,12 +165,12 @@ public final class FaultInjector implements AutoCloseable {
         return RaftCallback.TAKEN;
     }
 
-    private void overflow(ActiveRule rule, Routed routed, MessagePath path) {
+    private void overflow(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         rule.overflowed();
         path.dropped(routed.message(), FULL);
     }
 
-    private CompletionStage<Void> reorder(ActiveRule rule, Routed routed, MessagePath path) {
+    private CompletionStage<Void> reorder(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         Sequence sequence = Sequence.of(routed);
         Waiting one = new Waiting(routed, path);
         if (waiting.putIfAbsent(sequence, one) != null) {
@@ -187,7 +187,7 @@ public final class FaultInjector implements AutoCloseable {
         return RaftCallback.TAKEN;
     }
 
-    private CompletionStage<Void> throttle(ActiveRule rule, Routed routed, MessagePath path) {
+    private CompletionStage<Void> throttle(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         boolean isKept = delayed.keep(routed.message(), rule.throttleNanos(routed), () -> {
             // Also after a failure, or the stream would be backpressured for ever.
@@ -201,14 +201,14 @@ public final class FaultInjector implements AutoCloseable {
         return sent;
     }
 
-    private CompletionStage<Void> send(Routed routed, MessagePath path) {
+    private CompletionStage<Void> send(RoutedMessage routed, MessagePath path) {
         CompletionStage<Void> sent = path.send(routed.message());
         passed(routed);
         return sent;
     }
 
     /** A message without a fault has been sent. Sends the one that had to wait for it. */
-    public void passed(Routed routed) {
+    public void passed(RoutedMessage routed) {
         Waiting overtaken = waiting.remove(Sequence.of(routed));
         if (overtaken != null) {
             var ignored = overtaken.path.send(overtaken.routed.message());

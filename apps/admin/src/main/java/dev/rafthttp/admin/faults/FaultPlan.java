@@ -9,7 +9,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Durations;
 import dev.rafthttp.admin.json.JsonFields;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
         return new FaultRule(
                 rule.optional("from", "a member's name or ID", member),
                 rule.optional("to", "a member's name or ID", member),
-                rule.optional("group", "a group's ID", Routed::parseGroup),
+                rule.optional("group", "a group's ID", RoutedMessage::parseGroup),
                 types(rule),
                 choice(rule, "lane", Lane.values(), Lane::label),
                 rule.optional("probability", "a number from 0 to 1", checked(Double::valueOf, p -> p >= 0 && p <= 1))

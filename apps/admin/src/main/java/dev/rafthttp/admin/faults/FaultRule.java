@@ -2,7 +2,7 @@ package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -34,7 +34,7 @@ record FaultRule(
         long bytesPerSecond,
         long limit) {
 
-    boolean isFor(Routed message, String type, Lane arrived) {
+    boolean isFor(RoutedMessage message, String type, Lane arrived) {
         return (from.isEmpty() || from.get().value() == message.from())
                 && (to.isEmpty() || to.get().value() == message.to())
                 && (group.isEmpty() || group.get() == message.group())

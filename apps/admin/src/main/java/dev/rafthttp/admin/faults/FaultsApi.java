@@ -4,7 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.JsonBody;
-import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.http.Rejections;
 import java.util.Optional;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpMethod;
@@ -36,7 +36,7 @@ public final class FaultsApi {
             return;
         }
         if (faults.isEmpty()) {
-            RefusedBody.respond(
+            Rejections.respond(
                     request,
                     response,
                     callback,

@@ -134,7 +134,7 @@ public final class ApiServer implements AutoCloseable {
         jetty.setErrorHandler(new JsonErrors());
         ConnectionQuota quota = new ConnectionQuota(connections, api);
         requests = new GracefulHandler(guards.apply(quota));
-        RefusalLog.addTo(jetty);
+        RejectionLog.addTo(jetty);
         jetty.setHandler(requests);
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);

@@ -18,13 +18,13 @@ public final class BodyType {
      *
      * @param taken the accepted media types, at least one. A body without a {@code Content-Type} counts as the first
      * @return the type of the body
-     * @throws RefusedRequestException if the type is another one. It names the type and the accepted ones
+     * @throws RejectedRequestException if the type is another one. It names the type and the accepted ones
      */
     public static String check(Request request, String... taken) {
         String expected = String.join(" or ", taken);
         Optional<String> encoding = encoding(request);
         if (encoding.isPresent()) {
-            throw RefusedRequestException.unsupported(
+            throw RejectedRequestException.unsupported(
                     "Content-Encoding " + encoding.get() + ": expected " + expected + ", not encoded");
         }
         List<String> given = request.getHeaders().getValuesList(HttpHeader.CONTENT_TYPE);
@@ -36,7 +36,7 @@ public final class BodyType {
         @Nullable String charset = MimeTypes.getCharsetFromContentType(type);
         boolean isUtf8 = charset == null || charset.equalsIgnoreCase("utf-8");
         if (given.size() > 1 || !List.of(taken).contains(bare) || !isUtf8) {
-            throw RefusedRequestException.unsupported("Content-Type " + String.join(", ", given) + ": expected "
+            throw RejectedRequestException.unsupported("Content-Type " + String.join(", ", given) + ": expected "
                     + expected + (isUtf8 ? "" : ", in UTF-8"));
         }
         return bare;

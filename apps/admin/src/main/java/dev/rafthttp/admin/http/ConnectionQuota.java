@@ -68,7 +68,7 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        RefusedBody.refuse(
+        Rejections.refuse(
                 request,
                 response,
                 callback,

@@ -64,7 +64,7 @@ public final class Json {
 
     /** The HTTP status for an exception with which a request failed. */
     public static int statusOf(RuntimeException failure) {
-        if (failure instanceof RefusedRequestException refused) {
+        if (failure instanceof RejectedRequestException refused) {
             return refused.status();
         }
         if (failure instanceof CannotListenException) {
@@ -83,7 +83,7 @@ public final class Json {
         }
         String all = String.join(", ", allowed);
         response.getHeaders().put(HttpHeader.ALLOW, all);
-        RefusedBody.respond(
+        Rejections.respond(
                 request,
                 response,
                 callback,

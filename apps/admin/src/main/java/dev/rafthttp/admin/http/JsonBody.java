@@ -22,39 +22,39 @@ public final class JsonBody implements RequestBody.Sink {
     private final Response response;
     private final Callback callback;
     private final String expected;
-    private final Consumer<JsonObject> taker;
+    private final Consumer<JsonObject> handler;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
 
     private JsonBody(
-            Request request, Response response, Callback callback, String expected, Consumer<JsonObject> taker) {
+            Request request, Response response, Callback callback, String expected, Consumer<JsonObject> handler) {
         this.request = request;
         this.response = response;
         this.callback = callback;
         this.expected = expected;
-        this.taker = taker;
+        this.handler = handler;
     }
 
     /**
-     * Reads the object and gives it to a taker, which responds to the request. Refuses the request if the body is not a
-     * JSON object, if it is above 64 KiB, or if the taker throws an exception that {@link Json#statusOf} knows.
+     * Reads the object and gives it to a handler, which responds to the request. Refuses the request if the body is not a
+     * JSON object, if it is above 64 KiB, or if the handler throws an exception that {@link Json#statusOf} knows.
      *
      * @param expected describes the expected object, for errors
      */
     public static void read(
-            Request request, Response response, Callback callback, String expected, Consumer<JsonObject> taker) {
+            Request request, Response response, Callback callback, String expected, Consumer<JsonObject> handler) {
         try {
             BodyType.check(request, MessageJson.CONTENT_TYPE);
-        } catch (RefusedRequestException e) {
-            RefusedBody.refuse(request, response, callback, Json.statusOf(e), String.valueOf(e.getMessage()));
+        } catch (RejectedRequestException e) {
+            Rejections.refuse(request, response, callback, Json.statusOf(e), String.valueOf(e.getMessage()));
             return;
         }
-        new RequestBody(request, new JsonBody(request, response, callback, expected, taker)).run();
+        new RequestBody(request, new JsonBody(request, response, callback, expected, handler)).run();
     }
 
     @Override
     public boolean bytes(ByteBuffer arrived) {
         if (body.size() + arrived.remaining() > MAX_BYTES) {
-            refuse(RefusedRequestException.tooLarge(
+            refuse(RejectedRequestException.tooLarge(
                     "the body has more than " + MAX_BYTES + " bytes: expected " + expected));
             return false;
         }
@@ -67,7 +67,7 @@ public final class JsonBody implements RequestBody.Sink {
     @Override
     public void end() {
         try {
-            taker.accept(object());
+            handler.accept(object());
         } catch (IllegalArgumentException | CannotRunException e) {
             refuse(e);
         }
@@ -87,11 +87,11 @@ public final class JsonBody implements RequestBody.Sink {
     }
 
     private void refuse(RuntimeException cause) {
-        RefusedBody.refuse(request, response, callback, Json.statusOf(cause), String.valueOf(cause.getMessage()));
+        Rejections.refuse(request, response, callback, Json.statusOf(cause), String.valueOf(cause.getMessage()));
     }
 
     @Override
     public void failed(Throwable cause) {
-        RefusedBody.unreadable(request, response, callback, cause, body.size(), Json::errorOf);
+        Rejections.unreadable(request, response, callback, cause, body.size(), Json::errorOf);
     }
 }

@@ -61,7 +61,7 @@ public abstract class MemberResource {
         try {
             handle(PathId.parse(hex), request, response, callback);
         } catch (IllegalArgumentException | CannotRunException e) {
-            RefusedBody.respond(
+            Rejections.respond(
                     request, response, callback, Json.statusOf(e), Json.errorOf(String.valueOf(e.getMessage())));
         }
     }

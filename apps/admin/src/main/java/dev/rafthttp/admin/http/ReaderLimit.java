@@ -35,7 +35,7 @@ public final class ReaderLimit extends Handler.Wrapper {
         Semaphore places = free.get(path);
         if (places != null) {
             if (!places.tryAcquire()) {
-                RefusedBody.refuse(
+                Rejections.refuse(
                         request,
                         response,
                         callback,

@@ -35,7 +35,7 @@ final class TokenGuard extends Handler.Wrapper {
         }
         response.getHeaders().put(HttpHeader.WWW_AUTHENTICATE, "Bearer");
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        RefusedBody.refuse(
+        Rejections.refuse(
                 request,
                 response,
                 callback,

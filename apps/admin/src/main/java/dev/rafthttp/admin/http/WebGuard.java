@@ -71,7 +71,7 @@ final class WebGuard extends Handler.Wrapper {
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        RefusedBody.refuse(request, response, callback, HttpStatus.FORBIDDEN_403, error);
+        Rejections.refuse(request, response, callback, HttpStatus.FORBIDDEN_403, error);
         return true;
     }
 

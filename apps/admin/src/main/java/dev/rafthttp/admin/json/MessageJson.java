@@ -61,7 +61,7 @@ public final class MessageJson {
     }
 
     /** Writes the fields of a line of the tap or of a trace: in a group {@code group}, {@code from} and {@code to}; then {@code message}. */
-    public static String fields(Routed routed) {
+    public static String fields(RoutedMessage routed) {
         String route = routed.isInGroup()
                 ? "\"group\":\"" + Long.toUnsignedString(routed.group()) + "\",\"from\":\""
                         + Long.toHexString(routed.from()) + "\",\"to\":\"" + Long.toHexString(routed.to()) + "\","
@@ -75,14 +75,14 @@ public final class MessageJson {
      * @param sender this member
      * @throws IllegalArgumentException as {@link #parse(ByteBuffer)}
      */
-    public static Routed parseSent(ByteBuffer utf8, MemberId sender) {
+    public static RoutedMessage parseSent(ByteBuffer utf8, MemberId sender) {
         JsonObject json = object(utf8);
         long group = takeNumber(json, "group");
         long member = takeNumber(json, "member");
         Message message = parse(json);
         return group == Envelope.NO_GROUP
-                ? Routed.of(message)
-                : new Routed(group, sender.value(), NodeFrames.addressee(group, member, message), message);
+                ? RoutedMessage.of(message)
+                : new RoutedMessage(group, sender.value(), NodeFrames.addressee(group, member, message), message);
     }
 
     /** Removes a field, and returns its value; 0 if there is none. */

@@ -19,11 +19,11 @@ public final class MessageText {
      * @param bytes the size of the message on the wire
      */
     public static String line(Message message, long bytes) {
-        return line(Routed.of(message), bytes);
+        return line(RoutedMessage.of(message), bytes);
     }
 
     /** The same line, with members as from and to. In a group it goes on with the group and the replicas, which are decimal. */
-    public static String line(Routed routed, long bytes) {
+    public static String line(RoutedMessage routed, long bytes) {
         Message message = routed.message();
         String line = "%16s → %-16s  %-16s  term %s  index %s  entries %d  bytes %d  commit %s"
                 .formatted(

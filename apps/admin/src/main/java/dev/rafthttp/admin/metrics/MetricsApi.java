@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.metrics;
 
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RefusalLog;
+import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.raft.RaftMetrics;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.metrics.export.PrometheusMetrics;
@@ -60,7 +60,7 @@ public final class MetricsApi {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             return;
         }
-        refused = RefusalLog.counts(request);
+        refused = RejectionLog.counts(request);
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         writer.write(text, registry.scrape());
         writer.write(text, OfProcess.REGISTRY.scrape());

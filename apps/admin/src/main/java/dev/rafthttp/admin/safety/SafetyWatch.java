@@ -3,8 +3,8 @@ package dev.rafthttp.admin.safety;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.http.Rejections;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.safety.SafetyChecker;
 import dev.rafthttp.safety.SafetyProperty;
@@ -59,7 +59,7 @@ public final class SafetyWatch {
     }
 
     /** Checks a message that passes. Does not block. */
-    public void saw(Routed routed) {
+    public void saw(RoutedMessage routed) {
         if (checker.isPresent()) {
             checker.get().saw(routed.group(), routed.message(), System.currentTimeMillis());
         }
@@ -104,7 +104,7 @@ public final class SafetyWatch {
             return;
         }
         if (checker.isEmpty()) {
-            RefusedBody.respond(
+            Rejections.respond(
                     request,
                     response,
                     callback,

@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.tap;
 
-import dev.rafthttp.admin.http.Accepted;
+import dev.rafthttp.admin.http.AcceptHeader;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.MessageJson;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +37,7 @@ public final class Tap {
     private static final String TEXT = "text/plain";
     private static final String UTF_8 = ";charset=utf-8";
 
-    private final Consumer<Routed> watch;
+    private final Consumer<RoutedMessage> watch;
     private final SerializedExecutor oneByOne = new SerializedExecutor();
     private final Set<TapQueue> queues = ConcurrentHashMap.newKeySet();
     private volatile boolean isTapped;
@@ -48,17 +48,17 @@ public final class Tap {
     }
 
     /** @param watch sees every message, before the readers. Must not block */
-    public Tap(Consumer<Routed> watch) {
+    public Tap(Consumer<RoutedMessage> watch) {
         this.watch = watch;
     }
 
     /** Shows a message of no group to the readers. */
     public void saw(Message message) {
-        saw(Routed.of(message));
+        saw(RoutedMessage.of(message));
     }
 
     /** Shows a message to the readers. Any thread. Does not block. */
-    public void saw(Routed message) {
+    public void saw(RoutedMessage message) {
         watch.accept(message);
         if (isTapped) {
             queues.forEach(queue -> queue.add(message));
@@ -89,7 +89,7 @@ public final class Tap {
             Json.error(response, callback, HttpStatus.BAD_REQUEST_400, e.getMessage());
             return;
         }
-        Optional<String> type = Accepted.of(request, TEXT, MessageJson.CONTENT_TYPE);
+        Optional<String> type = AcceptHeader.of(request, TEXT, MessageJson.CONTENT_TYPE);
         if (type.isEmpty()) {
             Json.error(
                     response,

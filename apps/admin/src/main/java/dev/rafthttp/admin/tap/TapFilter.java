@@ -2,7 +2,7 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PathId;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -51,7 +51,7 @@ record TapFilter(
     }
 
     private static OptionalLong group(@Nullable String decimal) {
-        return decimal == null ? OptionalLong.empty() : OptionalLong.of(Routed.parseGroup(decimal));
+        return decimal == null ? OptionalLong.empty() : OptionalLong.of(RoutedMessage.parseGroup(decimal));
     }
 
     private static @Nullable MessageType type(@Nullable String name) {
@@ -66,7 +66,7 @@ record TapFilter(
         }
     }
 
-    boolean shows(Routed routed) {
+    boolean shows(RoutedMessage routed) {
         return (from.isEmpty() || from.getAsLong() == routed.from())
                 && (to.isEmpty() || to.getAsLong() == routed.to())
                 && (group.isEmpty() || group.getAsLong() == routed.group())

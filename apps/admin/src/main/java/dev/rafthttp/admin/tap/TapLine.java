@@ -3,7 +3,7 @@ package dev.rafthttp.admin.tap;
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import java.time.Instant;
 
 /** The format of the tap's lines. */
@@ -11,7 +11,7 @@ enum TapLine {
     /** Text in columns. */
     TEXT {
         @Override
-        String of(Instant time, Routed routed) {
+        String of(Instant time, RoutedMessage routed) {
             return time + "  " + MessageText.line(routed, routed.message().getSerializedSize());
         }
 
@@ -23,7 +23,7 @@ enum TapLine {
     /** A JSON object with the whole message. */
     JSON {
         @Override
-        String of(Instant time, Routed routed) {
+        String of(Instant time, RoutedMessage routed) {
             return "{\"time\":\"" + time + "\",\"bytes\":" + routed.message().getSerializedSize() + ","
                     + MessageJson.fields(routed) + "}";
         }
@@ -36,7 +36,7 @@ enum TapLine {
         }
     };
 
-    abstract String of(Instant time, Routed routed);
+    abstract String of(Instant time, RoutedMessage routed);
 
     abstract String missed(long messages);
 }

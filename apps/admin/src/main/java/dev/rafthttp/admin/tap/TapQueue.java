@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.support.Messages;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -31,7 +31,7 @@ final class TapQueue implements PagedResponse.Pages {
     private volatile @Nullable PagedResponse reader;
 
     /** A message, and the number of messages that were missed before it. */
-    private record Waiting(Instant time, Routed message, long missedBefore) {}
+    private record Waiting(Instant time, RoutedMessage message, long missedBefore) {}
 
     TapQueue(TapFilter filter, TapLine line) {
         this.filter = filter;
@@ -44,7 +44,7 @@ final class TapQueue implements PagedResponse.Pages {
     }
 
     /** Adds a message if the reader has asked for it. */
-    void add(Routed message) {
+    void add(RoutedMessage message) {
         if (!filter.shows(message)) {
             return;
         }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -66,7 +66,7 @@ class FaultInjectorTest {
 
     private void pass(int first, int last) {
         for (int commit = first; commit <= last; commit++) {
-            assertThat(faults.pass(Routed.of(TestMessages.heartbeat(commit)), path))
+            assertThat(faults.pass(RoutedMessage.of(TestMessages.heartbeat(commit)), path))
                     .isNotNull();
         }
     }
@@ -83,8 +83,8 @@ class FaultInjectorTest {
         set("{\"action\":\"drop\",\"types\":[\"MsgHeartbeat\"],\"from\":\"1\",\"to\":\"2\",\"limit\":2}");
         pass(1, 3);
         Message other = TestMessages.fromPeer(TestMessages.heartbeat(4));
-        assertThat(faults.pass(Routed.of(other), path) == RaftCallback.TAKEN).isTrue();
-        assertThat(faults.pass(Routed.of(TestMessages.app(5)), path) == RaftCallback.TAKEN)
+        assertThat(faults.pass(RoutedMessage.of(other), path) == RaftCallback.TAKEN).isTrue();
+        assertThat(faults.pass(RoutedMessage.of(TestMessages.app(5)), path) == RaftCallback.TAKEN)
                 .isTrue();
 
         assertThat(path.events).containsExactly("fault 1", "fault 2", "1:3", "2:4", "1:0");
@@ -150,8 +150,8 @@ class FaultInjectorTest {
     void shouldHoldTheStreamBackUntilItsTurnWhenThrottled() {
         int bytes = TestMessages.heartbeat(1).getSerializedSize();
         set("{\"action\":\"throttle\",\"bytesPerSecond\":" + bytes * 20 + "}");
-        CompletionStage<Void> first = faults.pass(Routed.of(TestMessages.heartbeat(1)), path);
-        CompletionStage<Void> second = faults.pass(Routed.of(TestMessages.heartbeat(2)), path);
+        CompletionStage<Void> first = faults.pass(RoutedMessage.of(TestMessages.heartbeat(1)), path);
+        CompletionStage<Void> second = faults.pass(RoutedMessage.of(TestMessages.heartbeat(2)), path);
 
         assertThat(first == RaftCallback.TAKEN).isFalse();
         await().atMost(LIMIT).until(second.toCompletableFuture()::isDone);
@@ -163,11 +163,11 @@ class FaultInjectorTest {
         set(seed, "{\"action\":\"drop\",\"probability\":0.3,\"from\":\"1\"},{\"action\":\"drop\",\"from\":\"2\"}");
         RecordingPath recorded = new RecordingPath();
         for (int commit = 1; commit <= 1_000; commit++) {
-            assertThat(faults.pass(Routed.of(TestMessages.heartbeat(commit)), recorded))
+            assertThat(faults.pass(RoutedMessage.of(TestMessages.heartbeat(commit)), recorded))
                     .isNotNull();
             if (othersCome) {
                 Message other = TestMessages.fromPeer(TestMessages.heartbeat(0));
-                assertThat(faults.pass(Routed.of(other), new RecordingPath())).isNotNull();
+                assertThat(faults.pass(RoutedMessage.of(other), new RecordingPath())).isNotNull();
             }
         }
         List<String> lost = new ArrayList<>(recorded.events);
@@ -195,7 +195,7 @@ class FaultInjectorTest {
 
         IntStream.range(0, 30)
                 .forEach(any ->
-                        assertThat(faults.pass(Routed.of(emptyEntries), path)).isNotNull());
+                        assertThat(faults.pass(RoutedMessage.of(emptyEntries), path)).isNotNull());
 
         assertThat(faults.document().rules().get(0).overflowed()).isGreaterThanOrEqualTo(20);
     }

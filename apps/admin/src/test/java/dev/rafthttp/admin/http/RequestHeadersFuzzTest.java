@@ -42,14 +42,14 @@ public class RequestHeadersFuzzTest {
         });
         Request request = Stubs.of(Request.class, (method, given) -> headers);
 
-        Optional<String> accepted = Accepted.of(request, FRAMES, JSON);
+        Optional<String> accepted = AcceptHeader.of(request, FRAMES, JSON);
         accepted.ifPresent(type -> assertThat(type).isIn(FRAMES, JSON));
         if (!headers.contains("Accept")) {
             assertThat(accepted).contains(FRAMES);
         }
         try {
             assertThat(BodyType.check(request, FRAMES, JSON)).isIn(FRAMES, JSON);
-        } catch (RefusedRequestException refused) {
+        } catch (RejectedRequestException refused) {
             assertThat(refused.status()).isEqualTo(415);
         }
     }

@@ -5,7 +5,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.MessageJson;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class TraceReader {
      * @param gaps receives a description of each place where messages are missing
      * @throws IOException if the trace cannot be read or has an invalid line, whose number it gives
      */
-    static void read(InputStream trace, BiConsumer<Instant, Routed> messages, Consumer<String> gaps)
+    static void read(InputStream trace, BiConsumer<Instant, RoutedMessage> messages, Consumer<String> gaps)
             throws IOException {
         BufferedReader lines = new BufferedReader(new InputStreamReader(
                 new BoundedLines(trace, Runtime.getRuntime().maxMemory() / 2), StandardCharsets.UTF_8));
@@ -59,15 +59,15 @@ final class TraceReader {
         }
     }
 
-    private static Routed routed(JsonObject line, Message message) {
-        long group = line.has("group") ? Routed.parseGroup(line.get("group").getAsString()) : 0;
+    private static RoutedMessage routed(JsonObject line, Message message) {
+        long group = line.has("group") ? RoutedMessage.parseGroup(line.get("group").getAsString()) : 0;
         if (group == 0) {
-            return Routed.of(message);
+            return RoutedMessage.of(message);
         }
         if (!line.has("from") || !line.has("to")) {
             throw new IllegalArgumentException("it has a group, but not the members from and to");
         }
-        return new Routed(
+        return new RoutedMessage(
                 group,
                 MemberId.parse(line.get("from").getAsString()).value(),
                 MemberId.parse(line.get("to").getAsString()).value(),

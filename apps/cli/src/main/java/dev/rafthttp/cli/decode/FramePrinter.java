@@ -2,7 +2,7 @@ package dev.rafthttp.cli.decode;
 
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.capture.CaptureDecoder;
 import dev.rafthttp.raftpb.Message;
 import java.io.PrintWriter;
@@ -16,7 +16,7 @@ import java.io.PrintWriter;
 record FramePrinter(PrintWriter out, boolean json, long from, long to) implements CaptureDecoder.Listener {
     @Override
     public void message(long offset, long size, long group, Message message) {
-        Routed routed = group == 0 ? Routed.of(message) : new Routed(group, from, to, message);
+        RoutedMessage routed = group == 0 ? RoutedMessage.of(message) : new RoutedMessage(group, from, to, message);
         print(offset, size, json ? MessageJson.fields(routed) : MessageText.line(routed, size));
     }
 

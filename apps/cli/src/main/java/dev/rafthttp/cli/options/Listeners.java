@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.admin.config.Places;
+import dev.rafthttp.admin.config.LocalAddresses;
 import dev.rafthttp.admin.http.CannotListenException;
 import java.net.URI;
 import java.util.LinkedHashMap;
@@ -33,7 +33,7 @@ public final class Listeners {
     /** Rejects a URL to be dialed if it leads back to this process. */
     public void checkNoLoop(String option, URI url) {
         options.forEach((listener, listenerOption) -> {
-            if (Places.reaches(url, listener)) {
+            if (LocalAddresses.reaches(url, listener)) {
                 throw OptionException.because(
                         option, url, "this process itself listens there, on " + listener + " of " + listenerOption);
             }

@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.options;
 
 import dev.rafthttp.admin.config.Storage;
-import dev.rafthttp.admin.state.Folders;
+import dev.rafthttp.admin.state.Directories;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -12,14 +12,14 @@ import picocli.CommandLine.Option;
 @Section("Storage")
 public class StorageOptions {
     @Option(
-            names = Folders.STATE_DIR,
+            names = Directories.STATE_DIR,
             paramLabel = "DIR",
             description = "Directory for changes made through the API. Default: ./ID.rafthttp/state for a sidecar,"
                     + " ./ID.rafthttp/relay for a relay.")
     private @Nullable Path stateDir;
 
     @Option(
-            names = Folders.SNAPSHOT_DIR,
+            names = Directories.SNAPSHOT_DIR,
             paramLabel = "DIR",
             description = "Directory for received snapshot data. Default: ./ID.rafthttp/snapshots for a sidecar,"
                     + " snapshots in --state-dir for a relay.")

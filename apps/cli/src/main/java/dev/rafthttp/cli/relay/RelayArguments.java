@@ -10,7 +10,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.admin.state.Folders;
+import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.ClusterOptions;
 import dev.rafthttp.cli.options.Converters;
@@ -188,7 +188,7 @@ final class RelayArguments {
         Optional<String> local = Optional.ofNullable(routes.local);
         String owner = derived.map(known -> known.local().map(MemberId::toString).orElse(known.cluster().toString()))
                 .orElse(local.orElse("cluster"));
-        Storage storage = directories.storage(Folders.usual(owner, "relay"), state -> state.resolve("snapshots"));
+        Storage storage = directories.storage(Directories.usual(owner, "relay"), state -> state.resolve("snapshots"));
         DiscoveryOptions discovery = discovery();
         return new Plan(
                 derived,

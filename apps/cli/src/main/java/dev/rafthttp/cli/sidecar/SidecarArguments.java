@@ -10,7 +10,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.admin.state.Folders;
+import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.cli.options.ApiOptions;
 import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.ExperimentOptions;
@@ -61,7 +61,7 @@ public final class SidecarArguments {
     private final Node node = new Node();
 
     @Mixin
-    private final Directories directories = new Directories();
+    private final DirectoryOptions directories = new DirectoryOptions();
 
     @Mixin
     private final PeerTlsOptions peerTls = new PeerTlsOptions();
@@ -132,7 +132,7 @@ public final class SidecarArguments {
         boolean unknownTypes;
     }
 
-    private static final class Directories extends StorageOptions {
+    private static final class DirectoryOptions extends StorageOptions {
         @Option(
                 names = SourceDirectory.OPTION,
                 paramLabel = "DIR",
@@ -175,7 +175,7 @@ public final class SidecarArguments {
                 transportSettings(cluster),
                 api,
                 callback(listeners),
-                directories.storage(Folders.usual(self, "state"), state -> Folders.usual(self, "snapshots")),
+                directories.storage(Directories.usual(self, "state"), state -> Directories.usual(self, "snapshots")),
                 Optional.ofNullable(directories.snapshotSourceDir),
                 transport.grace(),
                 testing.experiment());

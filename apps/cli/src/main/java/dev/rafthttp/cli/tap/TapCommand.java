@@ -1,7 +1,7 @@
 package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.Examples;
@@ -85,7 +85,7 @@ public final class TapCommand implements Callable<Integer> {
         log.apply();
         if (group != null) {
             OptionException.convert(
-                    GROUP, group, text -> Converters.parse(text, Routed::parseGroup, "a decimal number below 2^64"));
+                    GROUP, group, text -> Converters.parse(text, RoutedMessage::parseGroup, "a decimal number below 2^64"));
         }
         try (TapClient client = source.connect(json || output != null)) {
             MemberNames names = MemberNames.of(client.status());

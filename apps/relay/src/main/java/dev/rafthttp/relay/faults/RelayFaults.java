@@ -5,7 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.Direction;
@@ -47,12 +47,12 @@ public final class RelayFaults {
 
     /** Sends a message that came on a stream, with a fault or without. */
     public CompletionStage<Void> pass(Message message, MemberId sender) {
-        return faults.pass(Routed.of(message), new FromSender(sender));
+        return faults.pass(RoutedMessage.of(message), new FromSender(sender));
     }
 
     /** Whether a posted message gets a fault. If so, its sender is told that it has arrived. */
     public boolean takes(Message message, MemberId sender) {
-        return faults.fault(Routed.of(message), Lane.PIPELINE, new FromSender(sender))
+        return faults.fault(RoutedMessage.of(message), Lane.PIPELINE, new FromSender(sender))
                 .isPresent();
     }
 

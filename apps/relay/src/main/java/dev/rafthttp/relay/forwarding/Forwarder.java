@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
@@ -202,7 +202,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
         rejection.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
         response.getHeaders().put("X-Content-Type-Options", "nosniff");
-        Content.Sink.write(response, true, refusal.words() + "\n", RefusedBody.lingering(request, response, callback));
+        Content.Sink.write(response, true, refusal.words() + "\n", Rejections.lingering(request, response, callback));
     }
 
     /** A request whose body is in memory. Jetty's client never touches the sender's connection. */

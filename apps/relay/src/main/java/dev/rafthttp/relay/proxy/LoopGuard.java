@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.LogLimiter;
 import java.util.function.Predicate;
@@ -75,7 +75,7 @@ final class LoopGuard extends Handler.Wrapper {
                 response,
                 true,
                 "the relay's next hop is the relay itself, at the frontend of member " + proxied + "\n",
-                RefusedBody.lingering(request, response, callback));
+                Rejections.lingering(request, response, callback));
         return true;
     }
 }

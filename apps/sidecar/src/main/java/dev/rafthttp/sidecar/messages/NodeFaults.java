@@ -7,7 +7,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
@@ -35,7 +35,7 @@ public final class NodeFaults {
     /** Puts faults before the node, for the messages of its peers. */
     public Function<Envelope, CompletionStage<Void>> before(Function<Envelope, CompletionStage<Void>> node) {
         return envelope -> {
-            Routed routed = Routed.receivedBy(member, envelope);
+            RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
             return faults.pass(routed, new NodePath(Direction.INBOUND, routed, () -> node.apply(envelope)));
         };
     }
@@ -54,10 +54,10 @@ public final class NodeFaults {
     /** The way of one message from the node to a peer, or from a peer to the node. */
     private final class NodePath implements MessagePath {
         private final Direction direction;
-        private final Routed routed;
+        private final RoutedMessage routed;
         private final Supplier<CompletionStage<Void>> onward;
 
-        NodePath(Direction direction, Routed routed, Supplier<CompletionStage<Void>> onward) {
+        NodePath(Direction direction, RoutedMessage routed, Supplier<CompletionStage<Void>> onward) {
             this.direction = direction;
             this.routed = routed;
             this.onward = onward;
@@ -93,7 +93,7 @@ public final class NodeFaults {
 
         @Override
         public boolean enqueue(Envelope envelope) {
-            Routed routed = Routed.sentBy(member, envelope);
+            RoutedMessage routed = RoutedMessage.sentBy(member, envelope);
             MessagePath toPeer = new NodePath(Direction.OUTBOUND, routed, () -> {
                 // If there is no capacity, the transport drops the message and reports it.
                 if (streams.enqueue(envelope)) {

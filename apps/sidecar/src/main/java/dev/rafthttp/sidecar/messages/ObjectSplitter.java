@@ -1,13 +1,13 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.admin.http.RejectedRequestException;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 
 /**
  * Finds the JSON objects in a body, which follow each other with white space between them, such as one per line. The
- * input may be cut anywhere. It looks only at braces, brackets and strings; the taker checks whether an object is valid
+ * input may be cut anywhere. It looks only at braces, brackets and strings; the handler checks whether an object is valid
  * JSON. It holds one object at a time. Belongs to the thread that reads the body.
  */
 final class ObjectSplitter {
@@ -16,7 +16,7 @@ final class ObjectSplitter {
 
     private final int maxBytes;
     private final NodeFrameDecoder.Memory charge;
-    private final Taker taker;
+    private final Handler handler;
     private ByteArrayOutputStream object = new ByteArrayOutputStream();
     private long values;
     private long offset;
@@ -26,12 +26,12 @@ final class ObjectSplitter {
     private boolean isEscaped;
 
     /** Takes the objects. */
-    interface Taker {
+    interface Handler {
         /**
          * Takes an object.
          *
          * @param start its offset in the body
-         * @throws IllegalArgumentException if the object is not what the taker expects
+         * @throws IllegalArgumentException if the object is not what the handler expects
          */
         void object(ByteBuffer utf8, long start);
     }
@@ -40,16 +40,16 @@ final class ObjectSplitter {
      * @param maxBytes the largest object, in bytes. Parsed, it may take twice as much
      * @param charge pays for what the object will become, until it has been taken
      */
-    ObjectSplitter(int maxBytes, NodeFrameDecoder.Memory charge, Taker taker) {
+    ObjectSplitter(int maxBytes, NodeFrameDecoder.Memory charge, Handler handler) {
         this.charge = charge;
         this.maxBytes = maxBytes;
-        this.taker = taker;
+        this.handler = handler;
     }
 
     /**
      * Consumes the bytes up to the end, or up to the first error.
      *
-     * @throws RefusedRequestException if an object is above the limit
+     * @throws RejectedRequestException if an object is above the limit
      * @throws dev.rafthttp.MemoryLimitException if there is no capacity for it now
      * @throws IllegalArgumentException if there is something other than an object. It names the offset
      */
@@ -69,7 +69,7 @@ final class ObjectSplitter {
                 byte[] whole = object.toByteArray();
                 object = new ByteArrayOutputStream();
                 values = 0;
-                taker.object(ByteBuffer.wrap(whole), objectStart);
+                handler.object(ByteBuffer.wrap(whole), objectStart);
                 charge.use(0);
             }
             offset++;
@@ -118,7 +118,7 @@ final class ObjectSplitter {
     private void keep(ByteBuffer bytes, int from) {
         int count = bytes.position() - from;
         if (object.size() + count > maxBytes) {
-            throw RefusedRequestException.tooLarge("the object at offset " + objectStart + " has more than " + maxBytes
+            throw RejectedRequestException.tooLarge("the object at offset " + objectStart + " has more than " + maxBytes
                     + " bytes: send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
         }
         charge((long) object.size() + count);
@@ -130,7 +130,7 @@ final class ObjectSplitter {
     private void charge(long bytes) {
         long parsed = bytes + Math.max(bytes, values * VALUE_BYTES);
         if (parsed > Math.max(2L * maxBytes, PostMemory.FREE_BYTES)) {
-            throw RefusedRequestException.tooLarge("the object at offset " + objectStart + " has " + values
+            throw RejectedRequestException.tooLarge("the object at offset " + objectStart + " has " + values
                     + " values or more, which would take more than " + 2L * maxBytes
                     + " bytes: send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
         }

@@ -5,7 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.Message;
@@ -72,13 +72,13 @@ public final class Outgoing {
     }
 
     /** Why a message may not be sent; null if it may. */
-    public @Nullable DropReason check(Routed routed) {
+    public @Nullable DropReason check(RoutedMessage routed) {
         @Nullable DropReason reason = Messages.validate(routed.message(), routed.group(), member, peers::isRemoved);
         return reason == null && !peers.isPeer(routed.to()) ? DropReason.UNKNOWN_PEER : reason;
     }
 
     /** What is wrong with a message that {@link #check} has refused, for the author of the node. */
-    String explain(DropReason reason, Routed routed) {
+    String explain(DropReason reason, RoutedMessage routed) {
         Message message = routed.message();
         return switch (reason) {
             case FROM_MISMATCH ->
@@ -111,7 +111,7 @@ public final class Outgoing {
      * @return false if it is dropped, because its lane is full, or because its peer cannot be reached or has just been
      *     removed
      */
-    boolean send(Routed routed, List<Envelope> unflushed) {
+    boolean send(RoutedMessage routed, List<Envelope> unflushed) {
         raft.saw(routed.group(), member.value(), routed.to(), routed.message());
         Envelope envelope = routed.toEnvelope();
         unflushed.add(envelope);
@@ -134,7 +134,7 @@ public final class Outgoing {
     }
 
     /** Shows the tap a message that is sent with its data, on a connection of its own. */
-    public void sending(Routed routed) {
+    public void sending(RoutedMessage routed) {
         tap.saw(routed);
     }
 

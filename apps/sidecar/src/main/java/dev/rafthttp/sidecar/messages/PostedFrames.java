@@ -5,7 +5,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.RequestBody;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.nio.ByteBuffer;
@@ -52,15 +52,15 @@ public final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Si
 
     @Override
     public boolean message(Message message, int encodedBytes) {
-        return send(Routed.of(message), encodedBytes);
+        return send(RoutedMessage.of(message), encodedBytes);
     }
 
     @Override
     public boolean envelope(Envelope envelope, int encodedBytes) {
-        return send(Routed.sentBy(posted.member(), envelope), encodedBytes);
+        return send(RoutedMessage.sentBy(posted.member(), envelope), encodedBytes);
     }
 
-    private boolean send(Routed message, int encodedBytes) {
+    private boolean send(RoutedMessage message, int encodedBytes) {
         posted.send(message, offset);
         offset += encodedBytes;
         return true;

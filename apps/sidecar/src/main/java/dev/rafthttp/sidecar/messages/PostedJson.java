@@ -5,7 +5,7 @@ import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;
@@ -52,7 +52,7 @@ public final class PostedJson implements RequestBody.Sink {
     private void send(ByteBuffer utf8, long start) {
         isAny = true;
         try {
-            Routed message = MessageJson.parseSent(utf8, posted.member());
+            RoutedMessage message = MessageJson.parseSent(utf8, posted.member());
             checkType(message.message());
             posted.send(message, start);
         } catch (IllegalArgumentException e) {

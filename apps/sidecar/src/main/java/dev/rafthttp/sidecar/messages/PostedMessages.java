@@ -6,10 +6,10 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RefusedBody;
+import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import dev.rafthttp.support.RateLimitedLogger;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ public final class PostedMessages {
      * @param offset its offset in the body, for the error
      * @throws IllegalArgumentException if it has zero bytes
      */
-    void send(Routed message, long offset) {
+    void send(RoutedMessage message, long offset) {
         if (message.message().getSerializedSize() == 0) {
             throw new IllegalArgumentException(
                     "the message at offset " + offset + " has zero bytes, and not even a type");
@@ -104,7 +104,7 @@ public final class PostedMessages {
     }
 
     /** Counts a message that may not be sent. */
-    void drop(DropReason reason, Routed message) {
+    void drop(DropReason reason, RoutedMessage message) {
         dropped++;
         reasons.computeIfAbsent(reason.label(), any -> outgoing.explain(reason, message));
         outgoing.unsent().add(reason, message, request.getComponents().getScheduler());
@@ -122,12 +122,12 @@ public final class PostedMessages {
 
     /** Responds with the counts before the end of the body. */
     void respondEarly() {
-        RefusedBody.respond(request, response, callback, HttpStatus.OK_200, counts());
+        Rejections.respond(request, response, callback, HttpStatus.OK_200, counts());
     }
 
     /** Responds with an error, and with the counts, because the messages before the error have been sent. */
     public void refuse(int status, String error) {
-        RefusedBody.refuse(request, response, callback, status, withCounts(error));
+        Rejections.refuse(request, response, callback, status, withCounts(error));
     }
 
     private JsonObject withCounts(String error) {
@@ -154,7 +154,7 @@ public final class PostedMessages {
      * @param offset how many bytes of the body have been read
      */
     void failed(Throwable cause, long offset) {
-        RefusedBody.unreadable(request, response, callback, cause, offset, this::withCounts);
+        Rejections.unreadable(request, response, callback, cause, offset, this::withCounts);
     }
 
     private JsonObject counts() {

@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.admin.http.Accepted;
+import dev.rafthttp.admin.http.AcceptHeader;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.json.MessageJson;
 import java.util.Optional;
@@ -48,7 +48,7 @@ public final class Readers implements NodeLink, NodeInbox.Listener {
     /** Makes a request the reader, in place of the one before. */
     @Override
     public void read(Request request, Response response, Callback callback) {
-        Optional<String> type = Accepted.of(request, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE);
+        Optional<String> type = AcceptHeader.of(request, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE);
         if (type.isEmpty()) {
             Json.error(
                     response,

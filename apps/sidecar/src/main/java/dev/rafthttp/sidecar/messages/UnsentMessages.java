@@ -4,7 +4,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.support.RateLimitedLogger;
 import java.util.EnumMap;
 import java.util.Map;
@@ -20,7 +20,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
 public final class UnsentMessages {
     private static final long EVENT_INTERVAL_MILLIS = 1_000;
 
-    private final Coalescer<DropReason, Routed> dropped;
+    private final Coalescer<DropReason, RoutedMessage> dropped;
 
     /** One limiter per reason, so that one error of the node does not hide another. */
     private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
@@ -49,7 +49,7 @@ public final class UnsentMessages {
      *
      * @param scheduler runs the task that tells the node of further messages
      */
-    void add(DropReason reason, Routed message, Scheduler scheduler) {
+    void add(DropReason reason, RoutedMessage message, Scheduler scheduler) {
         dropped.add(reason, message, (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
         logs.computeIfAbsent(reason, any -> new RateLimitedLogger(UnsentMessages.class))
                 .warn(

@@ -4,7 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.admin.http.RejectedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
 import java.nio.file.Path;
@@ -102,13 +102,13 @@ public final class Peers {
     /**
      * Adds a peer, or changes its URLs or its dialect.
      *
-     * @throws RefusedRequestException if it is this member itself, has been removed, or is one too many
+     * @throws RejectedRequestException if it is this member itself, has been removed, or is one too many
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void put(NodePeer peer) {
         checkIsOther(peer.id());
         if (isRemoved(peer.id())) {
-            throw RefusedRequestException.conflict(
+            throw RejectedRequestException.conflict(
                     "peer " + peer.id() + " has been removed from the cluster: expected another ID,"
                             + " since one that has been removed never comes back; or, if it was never removed, PUT "
                             + PeersApi.PATH
@@ -124,7 +124,7 @@ public final class Peers {
     /**
      * Removes a member, whether or not it is a peer. From then on its requests are refused.
      *
-     * @throws RefusedRequestException if it is this member itself
+     * @throws RejectedRequestException if it is this member itself
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void remove(MemberId id) {
@@ -140,7 +140,7 @@ public final class Peers {
      *
      * @param all the peers; a peer that is not among them is forgotten, but does not count as removed
      * @param allRemoved the removed members; a member that is not among them no longer counts as removed
-     * @throws RefusedRequestException if this member itself is among them, or a member is in both lists; nothing has
+     * @throws RejectedRequestException if this member itself is among them, or a member is in both lists; nothing has
      *     changed then
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
@@ -151,7 +151,7 @@ public final class Peers {
             checkIsOther(peer.id());
             byId.put(peer.id(), peer);
             if (allRemoved.contains(peer.id())) {
-                throw RefusedRequestException.conflict(
+                throw RejectedRequestException.conflict(
                         "member " + peer.id() + ": expected to be among peers or among removed, not among both");
             }
         }
@@ -180,14 +180,14 @@ public final class Peers {
 
     private void checkNumber(int all) {
         if (all > max) {
-            throw RefusedRequestException.conflict(
+            throw RejectedRequestException.conflict(
                     all + " peers: expected at most " + max + "");
         }
     }
 
     private void checkIsOther(MemberId id) {
         if (id.equals(member)) {
-            throw RefusedRequestException.conflict(
+            throw RejectedRequestException.conflict(
                     "peer " + id + ": expected another member than this sidecar's own, whose URL is an option");
         }
     }

@@ -6,7 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.json.MessageText;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.messages.Outgoing;
@@ -69,7 +69,7 @@ public final class OutgoingSnapshots {
     }
 
     /** Rejects the post if it is not. */
-    private boolean isValid(Routed routed, SnapshotPost post) {
+    private boolean isValid(RoutedMessage routed, SnapshotPost post) {
         Message message = routed.message();
         if (message.getType() != MessageType.MsgSnap || !message.hasSnapshot()) {
             post.reject(
@@ -89,7 +89,7 @@ public final class OutgoingSnapshots {
         return reason == null;
     }
 
-    private void send(Routed routed, SnapshotPost post, Executor executor) {
+    private void send(RoutedMessage routed, SnapshotPost post, Executor executor) {
         if (outgoing.isClosing()) {
             post.busy("the sidecar is closing, and takes no more snapshots");
             return;

@@ -10,9 +10,9 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.http.BodySource;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.RefusalLog;
-import dev.rafthttp.admin.http.RefusedBody;
-import dev.rafthttp.admin.json.Routed;
+import dev.rafthttp.admin.http.RejectionLog;
+import dev.rafthttp.admin.http.Rejections;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.Outgoing;
@@ -48,11 +48,11 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
     private final Callback callback;
     private final MemberId member;
     private final NodeFrameDecoder decoder;
-    private final BiConsumer<Routed, SnapshotPost> sender;
+    private final BiConsumer<RoutedMessage, SnapshotPost> sender;
     private final AtomicBoolean responded = new AtomicBoolean();
 
     private Optional<String> file = Optional.empty();
-    private @Nullable Routed message;
+    private @Nullable RoutedMessage message;
     private volatile @Nullable BodySource data;
 
     /** @param sender gets the message when it has been read, and then has to respond */
@@ -61,7 +61,7 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
             Response response,
             Callback callback,
             Outgoing outgoing,
-            BiConsumer<Routed, SnapshotPost> sender) {
+            BiConsumer<RoutedMessage, SnapshotPost> sender) {
         this.request = request;
         this.response = response;
         this.callback = callback;
@@ -136,7 +136,7 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
         if (Content.Chunk.isFailure(chunk)) {
             // A transient failure is the idle timeout. A silent node costs only the connection, so it may go on.
             if (chunk.isLast() && stopReading()) {
-                RefusedBody.unreadable(
+                Rejections.unreadable(
                         request, response, callback, chunk.getFailure(), decoder.offset(), Json::errorOf);
             }
             return !chunk.isLast();
@@ -174,13 +174,13 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
     /** Stops the decoder, because what follows is snapshot data. */
     @Override
     public boolean message(Message first, int encodedBytes) {
-        message = Routed.of(first);
+        message = RoutedMessage.of(first);
         return false;
     }
 
     @Override
     public boolean envelope(Envelope first, int encodedBytes) {
-        message = Routed.sentBy(member, first);
+        message = RoutedMessage.sentBy(member, first);
         return false;
     }
 
@@ -199,7 +199,7 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
     }
 
     void reject(int status, String error) {
-        RefusalLog.refused(request, status, error);
+        RejectionLog.refused(request, status, error);
         respondEarly(status, Json.errorOf(error));
     }
 
@@ -212,7 +212,7 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
     /** Responds before the end of the body, and then discards the rest. */
     private void respondEarly(int status, JsonObject json) {
         if (stopReading()) {
-            Callback discard = RefusedBody.lingering(request, response, callback);
+            Callback discard = Rejections.lingering(request, response, callback);
             BodySource rest = data;
             Callback written = rest == null
                     ? discard

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.admin.http.RejectedRequestException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ public final class SourceDirectory {
     /** @throws IllegalArgumentException if the name is not that of such a file, or the file cannot be read */
     SnapshotSource open(String name) {
         Path from = directory.orElseThrow(
-                () -> RefusedRequestException.forbidden("no files are read: expected a start with " + OPTION));
+                () -> RejectedRequestException.forbidden("no files are read: expected a start with " + OPTION));
         if (!NAME.matcher(name).matches() || name.equalsIgnoreCase(LOCK)) {
             throw new IllegalArgumentException("file \"" + name + "\": expected the name of a file in " + OPTION
                     + ", of letters, digits, _, . and -, that begins with neither . nor -");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.admin.http.RefusedRequestException;
+import dev.rafthttp.admin.http.RejectedRequestException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ class ObjectSplitterTest {
         ObjectSplitter splitter = splitter();
 
         assertThatThrownBy(() -> splitter.split(bytes("{}{\"a\":\"" + "x".repeat(MAX_BYTES))))
-                .isInstanceOf(RefusedRequestException.class)
+                .isInstanceOf(RejectedRequestException.class)
                 .hasMessageContaining("offset 2")
                 .hasMessageContaining(String.valueOf(MAX_BYTES));
     }

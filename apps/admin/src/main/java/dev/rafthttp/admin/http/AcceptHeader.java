@@ -9,7 +9,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 
 /** Chooses the media type of a response by the request's {@code Accept} header, by section 12.5.1 of RFC 9110. */
-public final class Accepted {
+public final class AcceptHeader {
     private static final Pattern QUALITY = Pattern.compile(";\\s*q\\s*=\\s*([01](\\.[0-9]{0,3})?)\\s*(;|$)");
 
     /** How precisely a range of the header names a type: all types, all types of one kind, or exactly this type. */
@@ -18,7 +18,7 @@ public final class Accepted {
     private static final int OF_KIND = 2;
     private static final int EXACT = 3;
 
-    private Accepted() {}
+    private AcceptHeader() {}
 
     /**
      * Chooses one of the offered media types; empty if the request accepts none. A request without the header accepts

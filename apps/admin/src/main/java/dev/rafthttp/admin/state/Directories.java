@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * The directories that a command writes to. It locks them for as long as it runs, and removes those
  * that it has created if it never gets to run. Used by one thread.
  */
-public final class Folders implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Folders.class);
+public final class Directories implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
 
     /** The option that names the directory for changes made through the API. Errors quote it. */
     public static final String STATE_DIR = "--state-dir";
@@ -33,7 +33,7 @@ public final class Folders implements AutoCloseable {
     private final Deque<Path> created = new ArrayDeque<>();
 
     /** @param holder the name of this command, which other processes are told if they want one of its directories */
-    public Folders(String holder) {
+    public Directories(String holder) {
         this.holder = holder;
     }
 

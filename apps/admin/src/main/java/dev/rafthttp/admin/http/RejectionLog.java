@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Counts and logs the requests that a server refuses. There is a limit of lines per reason, because a faulty program
  * may send thousands of wrong requests, and these must not hide other errors. Any thread.
  */
-public final class RefusalLog {
+public final class RejectionLog {
     /** The most characters of a path that are logged. */
     private static final int SHOWN_CHARS = 100;
 
@@ -28,18 +28,18 @@ public final class RefusalLog {
 
     private final Map<String, RateLimitedLogger> limiters = new ConcurrentHashMap<>();
     private final Map<Integer, LongAdder> counts = new ConcurrentHashMap<>();
-    private final RateLimitedLogger others = new RateLimitedLogger(RefusalLog.class);
+    private final RateLimitedLogger others = new RateLimitedLogger(RejectionLog.class);
 
-    private RefusalLog() {}
+    private RejectionLog() {}
 
     /** Gives a server such a log. To be called before the server starts. */
     static void addTo(Server server) {
-        server.setAttribute(RefusalLog.class.getName(), new RefusalLog());
+        server.setAttribute(RejectionLog.class.getName(), new RejectionLog());
     }
 
     /** Counts and logs a refused request, if its server has such a log. */
     public static void refused(Request request, int status, String error) {
-        RefusalLog log = of(request);
+        RejectionLog log = of(request);
         if (log != null) {
             log.counts.computeIfAbsent(status, ignored -> new LongAdder()).increment();
             log.warn(request, status, error);
@@ -52,16 +52,16 @@ public final class RefusalLog {
      */
     public static SortedMap<Integer, Long> counts(Request request) {
         SortedMap<Integer, Long> sums = new TreeMap<>();
-        RefusalLog log = of(request);
+        RejectionLog log = of(request);
         if (log != null) {
             log.counts.forEach((status, count) -> sums.put(status, count.sum()));
         }
         return sums;
     }
 
-    private static @Nullable RefusalLog of(Request request) {
-        return (RefusalLog)
-                request.getConnectionMetaData().getConnector().getServer().getAttribute(RefusalLog.class.getName());
+    private static @Nullable RejectionLog of(Request request) {
+        return (RejectionLog)
+                request.getConnectionMetaData().getConnector().getServer().getAttribute(RejectionLog.class.getName());
     }
 
     /** The part of an error that does not depend on the request's values: what was expected. */
@@ -77,7 +77,7 @@ public final class RefusalLog {
         }
         return limiters.size() >= MAX_REASONS
                 ? others
-                : limiters.computeIfAbsent(reason, ignored -> new RateLimitedLogger(RefusalLog.class));
+                : limiters.computeIfAbsent(reason, ignored -> new RateLimitedLogger(RejectionLog.class));
     }
 
     private void warn(Request request, int status, String error) {

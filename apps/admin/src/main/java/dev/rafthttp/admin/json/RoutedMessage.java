@@ -13,24 +13,24 @@ import java.math.BigInteger;
  * @param from a member ID, or 0. In a group, the message's own {@code from} is a replica ID
  * @param to likewise
  */
-public record Routed(long group, long from, long to, Message message) {
+public record RoutedMessage(long group, long from, long to, Message message) {
     /** A message of no group. */
-    public static Routed of(Message message) {
-        return new Routed(Envelope.NO_GROUP, message.getFrom(), message.getTo(), message);
+    public static RoutedMessage of(Message message) {
+        return new RoutedMessage(Envelope.NO_GROUP, message.getFrom(), message.getTo(), message);
     }
 
     /** A message that a member sends. */
-    public static Routed sentBy(MemberId member, Envelope envelope) {
+    public static RoutedMessage sentBy(MemberId member, Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP
                 ? of(envelope.message())
-                : new Routed(envelope.group(), member.value(), envelope.peer().value(), envelope.message());
+                : new RoutedMessage(envelope.group(), member.value(), envelope.peer().value(), envelope.message());
     }
 
     /** A message that a member receives. */
-    public static Routed receivedBy(MemberId member, Envelope envelope) {
+    public static RoutedMessage receivedBy(MemberId member, Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP
                 ? of(envelope.message())
-                : new Routed(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+                : new RoutedMessage(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
     }
 
     /**

@@ -16,11 +16,11 @@ import java.util.concurrent.TimeoutException;
  * Finds out whether a URL leads to a listener of this process, even if the two are written differently: with a name, an
  * address or 0.0.0.0.
  */
-public final class Places {
+public final class LocalAddresses {
     /** How long to wait for a name server that does not respond. */
     private static final long LOOKUP_SECONDS = 2;
 
-    private Places() {}
+    private LocalAddresses() {}
 
     /**
      * Whether a connection to a URL would reach a listener of this machine. May block while a name is looked up, but

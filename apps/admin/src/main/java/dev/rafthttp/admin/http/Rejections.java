@@ -19,7 +19,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * Responds to a request before the end of its body, and then discards the rest. Closing a connection with unread bytes
  * would reset it, and a client that writes its whole body before it reads would lose the response.
  */
-public final class RefusedBody {
+public final class Rejections {
     /** nginx's {@code lingering_time}. */
     private static final Duration LINGER = Duration.ofSeconds(30);
 
@@ -28,7 +28,7 @@ public final class RefusedBody {
 
     private static final Duration PAUSE = Duration.ofMillis(10);
 
-    private RefusedBody() {}
+    private Rejections() {}
 
     /** Responds with an error, logs it, and reads the rest of the body. */
     public static void refuse(Request request, Response response, Callback callback, int status, JsonObject error) {
@@ -67,7 +67,7 @@ public final class RefusedBody {
     }
 
     private static void log(Request request, int status, JsonObject error) {
-        RefusalLog.refused(request, status, error.get("error").getAsString());
+        RejectionLog.refused(request, status, error.get("error").getAsString());
     }
 
     /** Responds, and reads the rest of the body. */
