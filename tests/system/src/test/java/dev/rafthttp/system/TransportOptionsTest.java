@@ -6,6 +6,7 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.cli.options.Commands;
+import dev.rafthttp.cli.options.Listeners;
 import dev.rafthttp.cli.sidecar.SidecarArguments;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
@@ -53,7 +54,7 @@ class TransportOptionsTest {
 
         @Override
         public Integer call() {
-            options = arguments.options();
+            options = arguments.options(new Listeners());
             return 0;
         }
     }
