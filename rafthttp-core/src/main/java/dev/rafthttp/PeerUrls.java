@@ -44,9 +44,18 @@ public final class PeerUrls {
                         + "\" is not of the form http://host:port or https://host:port: " + reason);
     }
 
-    /** The text of a URL, however malformed, with {@code ***} in place of a user and password. For errors and logs. */
-    public static String redact(String url) {
-        return url.replaceFirst("(?s)^(.*?://)?.*@", "$1***@");
+    /**
+     * Replaces the user and password of a URL in a text by {@code xxxxx}, for errors and logs. The URL may be malformed,
+     * and a password may contain any character, so everything up to the last {@code @} goes.
+     */
+    public static String redact(String text) {
+        int at = text.lastIndexOf('@');
+        int scheme = text.indexOf("://");
+        if (scheme >= 0 && scheme < at) {
+            return text.substring(0, scheme + "://".length()) + "xxxxx" + text.substring(at);
+        }
+        // Without a scheme. A Unix socket's path may have an @ too.
+        return text.replaceFirst("(?<!unix):\\S*@", ":xxxxx@");
     }
 
     /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */

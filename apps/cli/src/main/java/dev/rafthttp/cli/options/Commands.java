@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.PeerUrls;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Version;
 import java.io.PrintStream;
@@ -51,7 +52,7 @@ public final class Commands {
         try {
             return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
         } catch (UnmatchedArgumentException e) {
-            err.println(prefix + oneLine(OptionException.redact(String.valueOf(e.getMessage()))));
+            err.println(prefix + oneLine(PeerUrls.redact(String.valueOf(e.getMessage()))));
             e.printSuggestions(new PrintWriter(err, true, StandardCharsets.UTF_8));
             err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
             return CommandLine.ExitCode.USAGE;
@@ -176,7 +177,7 @@ public final class Commands {
     private static @Nullable String explain(ParameterException failure) {
         ArgSpec argument = failure.getArgSpec();
         if (argument == null || failure.getValue() == null || !(failure.getCause() instanceof IllegalArgumentException cause)) {
-            return OptionException.redact(String.valueOf(failure.getMessage()));
+            return PeerUrls.redact(String.valueOf(failure.getMessage()));
         }
         String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
         return OptionException.because(name, failure.getValue(), cause.getMessage()).getMessage();

@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.PeerUrls;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
@@ -111,7 +112,7 @@ final class ConfigFile {
     void checkKeys(Set<String> known) {
         keys.forEach((key, node) -> {
             if (!known.contains(key)) {
-                throw error(node, OptionException.redact(key) + " is not an option of this command");
+                throw error(node, PeerUrls.redact(key) + " is not an option of this command");
             }
         });
     }

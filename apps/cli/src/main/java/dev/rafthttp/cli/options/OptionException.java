@@ -1,5 +1,6 @@
 package dev.rafthttp.cli.options;
 
+import dev.rafthttp.PeerUrls;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +17,7 @@ public final class OptionException extends RuntimeException {
 
     /** Reports a value, and why it is invalid. */
     public static OptionException because(String option, Object value, @Nullable String reason) {
-        return new OptionException(option + " \"" + redact(value.toString()) + "\": " + reason);
+        return new OptionException(option + " \"" + PeerUrls.redact(value.toString()) + "\": " + reason);
     }
 
     /** Attributes an error of the library, which names the value and the limit, to an option. */
@@ -50,19 +51,5 @@ public final class OptionException extends RuntimeException {
         if (isGiven && hasOther) {
             throw new OptionException(option + " cannot be combined with " + other);
         }
-    }
-
-    /**
-     * Hides the user information of URLs. The text may be a malformed URL, and a password may contain any character,
-     * so everything up to the last {@code @} goes.
-     */
-    static String redact(String text) {
-        int at = text.lastIndexOf('@');
-        int scheme = text.indexOf("://");
-        if (scheme >= 0 && scheme < at) {
-            return text.substring(0, scheme + "://".length()) + "xxxxx" + text.substring(at);
-        }
-        // Without a scheme. A Unix socket's path may have an @ too.
-        return text.replaceFirst("(?<!unix):\\S*@", ":xxxxx@");
     }
 }

@@ -57,8 +57,8 @@ public final class TransportOptions {
             names = PROXY_URL,
             paramLabel = "URL",
             converter = Converters.AnyUrl.class,
-            description = "Forward proxy through which peers are reached with CONNECT, as http://HOST:PORT."
-                    + " HTTP_PROXY and HTTPS_PROXY are ignored.")
+            description = "Forward proxy through which peers are reached with CONNECT, as"
+                    + " http://[USER:PASSWORD@]HOST:PORT. HTTP_PROXY and HTTPS_PROXY are ignored.")
     private @Nullable URI proxy;
 
     @Option(

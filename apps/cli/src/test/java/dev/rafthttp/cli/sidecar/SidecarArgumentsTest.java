@@ -170,7 +170,7 @@ class SidecarArgumentsTest {
         $LAB --max-post-bytes=999999999999GiB   | --max-post-bytes "999999999999GiB": expected at most
         $LAB --max-post-bytes=2MiB --max-message-bytes=1MiB | --max-post-bytes: the post limit is 2097152 bytes, above the message limit
         $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate is 31744 bytes per second: expected at least 32768
-        $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: the forward proxy is not of the form
+        $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: forward proxy "https://proxy:1" is not of the form
         $LAB --peer-client-cert-auth=yes        | --peer-client-cert-auth
         $LAB --peer-cert-file=a.pem             | --peer-cert-file requires --peer-key-file
         $LAB_TLS                                | --initial-cluster "https://127.0.0.1:11380": expected http, or --peer-cert-file
@@ -214,6 +214,9 @@ class SidecarArgumentsTest {
             strings = {
                 "--peer-proxy-url=https://user:hunter2@proxy:3128",
                 "--peer-proxy-url=user:hunter2@proxy:3128",
+                "--peer-proxy-url=http://user:hunter2@proxy",
+                "--peer-proxy-url=http://user:1/hunter2@proxy:3128",
+                "--peer-proxy-url=http://user:hunter2#@proxy:3128",
                 "--peer-proxy-url=http://user:hunter2^@proxy:3128",
                 "--peer-proxy=http://user:hunter2@proxy:3128",
                 "http://user:hunter2@proxy:3128",

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.eclipse.jetty.client.CompletableResponseListener;
@@ -34,6 +35,28 @@ class ForwardProxyIT {
                         .allSatisfy(response ->
                                 assertThat(response.join().getStatus()).isEqualTo(204));
             }
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
+    void shouldKeepTheCredentialsFromThePeer() throws Exception {
+        CompletableFuture<Set<String>> headers = new CompletableFuture<>();
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            headers.complete(exchange.getRequestHeaders().keySet());
+            exchange.sendResponseHeaders(204, -1);
+        });
+        server.start();
+        try (TunnelProxy proxy = new TunnelProxy();
+                AnyHostClient client = new AnyHostClient(ClientTls.transport(Optional.empty()))) {
+            ForwardProxy.use(client, URI.create("http://user:secret@" + proxy.url().getAuthority()));
+            client.start();
+
+            client.GET("http://peer.invalid:" + server.getAddress().getPort());
+
+            assertThat(headers.join()).contains("Host").noneMatch(name -> name.endsWith("uthorization"));
         } finally {
             server.stop(0);
         }
