@@ -158,7 +158,8 @@ public final class Peer {
                 dialect,
                 environment.listeners(),
                 environment.reports(),
-                environment.scheduler());
+                environment.scheduler(),
+                environment.outageLevel());
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
         this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
         this.inbox = new Inbox(id, environment, stats, this::backlogFull);

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.slf4j.event.Level;
 
 /**
  * What all peers of a transport share.
@@ -65,5 +66,10 @@ public record PeerEnvironment(
     /** The etcd version that is announced to peers. In a relay it may change. */
     public ServerVersion announcedVersion() {
         return coupler.announcedVersion().orElse(config.serverVersion());
+    }
+
+    /** The level at which lost streams, failed dials and their consequences are logged. */
+    public Level outageLevel() {
+        return coupler.logsOutages() ? Level.DEBUG : Level.WARN;
     }
 }

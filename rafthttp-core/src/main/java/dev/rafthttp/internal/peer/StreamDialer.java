@@ -453,6 +453,9 @@ final class StreamDialer {
                         && !Refusal.isFromMember(config.clusterId(), response::header));
         patience = took < config.timers().dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
         logOncePerOutage(attempt.url, cause);
+        if (!attempt.isAbandoned) {
+            environment.coupler().unreachable(peer.id(), type, cause);
+        }
         if (cause instanceof RemovedMemberException removed) {
             environment.reports().removed(removed);
         }
@@ -480,7 +483,7 @@ final class StreamDialer {
         String refusal = cause.getMessage();
         String news = url + " " + MILLIS.matcher(refusal).replaceAll("");
         if (loggedRefusals.size() < MAX_LOGGED_REFUSALS && loggedRefusals.add(news)) {
-            LOG.warn(
+            LOG.atLevel(environment.outageLevel()).log(
                     "no {} stream to peer {}: {}; {}",
                     type.label(),
                     peer.id(),

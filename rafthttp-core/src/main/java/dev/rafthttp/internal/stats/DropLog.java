@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Logs dropped messages to and from a peer: one line per interval for each reason. While the peer cannot be reached, Raft
@@ -27,12 +28,14 @@ final class DropLog {
     private final MemberId peer;
     private final Map<DropReason, LogLimiter> logs = new EnumMap<>(DropReason.class);
     private final LogLimiter outageLog;
+    private final Level outageLevel;
     private final AtomicLong unreachable = new AtomicLong();
 
     /** Whether a line says that the peer cannot be reached, and none yet that it can be reached again. */
     private final AtomicBoolean told = new AtomicBoolean();
 
-    DropLog(MemberId local, MemberId peer, Clock clock) {
+    DropLog(MemberId local, MemberId peer, Clock clock, Level outageLevel) {
+        this.outageLevel = outageLevel;
         this.local = local;
         this.peer = peer;
         this.outageLog = new LogLimiter(clock::nanoTime);
@@ -60,7 +63,7 @@ final class DropLog {
     private void unreachable(Lane lane, long group, Message m, DropReason reason) {
         unreachable.incrementAndGet();
         if (!told.get() && outageLog.acquire() >= 0 && told.compareAndSet(false, true)) {
-            LOG.warn(
+            LOG.atLevel(outageLevel).log(
                     "dropped {} of {} bytes to peer {} ({} lane): {}; others are only counted until the peer can be"
                             + " reached again",
                     LogText.typeIn(group, m.getType()),

@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The one place for the events between this member and a peer. Each is recorded here once, by the class that notices it. This class
@@ -60,6 +61,7 @@ public class PeerStats {
     private final Listeners.OfPeer listeners;
     private final RaftReports reports;
     private final Clock clock;
+    private final Level outageLevel;
     private final LaneStats[] lanes;
     private final FollowerStats follower = new FollowerStats();
     private final LongAdder received = new LongAdder();
@@ -104,8 +106,10 @@ public class PeerStats {
             Dialect dialect,
             Listeners transport,
             RaftReports reports,
-            Scheduler scheduler) {
+            Scheduler scheduler,
+            Level outageLevel) {
         this.peer = peer;
+        this.outageLevel = outageLevel;
         this.urls = urls;
         this.dialect = dialect;
         this.listeners = transport.forPeer(peer);
@@ -118,7 +122,7 @@ public class PeerStats {
                 new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
         this.delay = new SlowPeerDetector(config, scheduler.nanoTime());
         this.detector = new FailureDetector(config);
-        this.dropLog = new DropLog(config.memberId(), peer, scheduler);
+        this.dropLog = new DropLog(config.memberId(), peer, scheduler, outageLevel);
         this.processLog = new LogLimiter(scheduler::nanoTime);
     }
 
@@ -240,7 +244,7 @@ public class PeerStats {
         activity.detached();
         if (!closed) {
             streamLine(type)
-                    .ifPresent(end -> LOG.warn(
+                    .ifPresent(end -> LOG.atLevel(outageLevel).log(
                             "lost the {} stream to peer {} at {}: {}; {}{}",
                             type.label(),
                             peer,
@@ -552,7 +556,7 @@ public class PeerStats {
     public void unresponsive(long silenceNanos) {
         activity.unresponsive();
         streamLine(StreamType.MESSAGE)
-                .ifPresent(end -> LOG.warn(
+                .ifPresent(end -> LOG.atLevel(outageLevel).log(
                         "peer {} has been silent for {} ms, although its streams are open{}",
                         peer,
                         silenceNanos / 1_000_000,

@@ -48,6 +48,17 @@ public interface StreamCoupler extends TransportListener {
         return Optional.empty();
     }
 
+    /**
+     * Whether the coupler warns of outages itself, when it is told that a peer is {@link #unreachable}. The transport then
+     * logs lost streams and failed dials below WARN. A relay has many transports with the same peer. Default false.
+     */
+    default boolean logsOutages() {
+        return false;
+    }
+
+    /** A dial has failed, and not because the coupler has closed it. */
+    default void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {}
+
     /** The etcd version that the transport announces to its peers; empty: that of its configuration. */
     default Optional<ServerVersion> announcedVersion() {
         return Optional.empty();

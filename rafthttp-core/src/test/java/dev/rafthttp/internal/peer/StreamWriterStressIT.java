@@ -51,6 +51,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.event.Level;
 
 /**
  * Many senders, streams that come, break and are replaced at any moment, and writes that complete before or after they
@@ -234,7 +235,8 @@ class StreamWriterStressIT {
                     Dialect.PUSH,
                     new Listeners(List.of(), scheduler),
                     new RaftReports(new RecordingCallback(), Runnable::run, scheduler),
-                    scheduler);
+                    scheduler,
+                    Level.WARN);
             for (int[] last : lastWritten) {
                 Arrays.fill(last, -1);
             }

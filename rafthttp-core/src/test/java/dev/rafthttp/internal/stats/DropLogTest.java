@@ -10,10 +10,11 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.slf4j.event.Level;
 
 class DropLogTest {
     private final VirtualScheduler time = new VirtualScheduler();
-    private final DropLog log = new DropLog(new MemberId(1), new MemberId(2), time);
+    private final DropLog log = new DropLog(new MemberId(1), new MemberId(2), time, Level.WARN);
 
     private void outage(int messages) {
         for (int i = 0; i < messages; i++) {

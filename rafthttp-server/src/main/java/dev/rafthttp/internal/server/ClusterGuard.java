@@ -46,6 +46,7 @@ import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Decides by a request's headers whether its sender may talk to this member, and by a posted message whether the sender
@@ -420,7 +421,7 @@ final class ClusterGuard {
         LogLimiter limiter = logs.get(refusal);
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
-            LOG.warn(
+            LOG.atLevel(refused.isOfNextHop() ? environment.outageLevel() : Level.WARN).log(
                     "refused {} {} from member {} at {} with {} \"{}\": {}; {} more since the last such line",
                     request.getMethod(),
                     request.getRequestURI(),

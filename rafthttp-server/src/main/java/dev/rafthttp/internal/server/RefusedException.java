@@ -96,6 +96,11 @@ final class RefusedException extends Exception {
         return refusal;
     }
 
+    /** Whether a relay only reports that its next hop has rejected the request, or is down. */
+    boolean isOfNextHop() {
+        return passedOn != null || refusal == Refusal.PEER_UNREACHABLE || refusal == Refusal.NOT_A_MEMBER;
+    }
+
     /** The HTTP status for the sender. */
     int status() {
         return passedOn == null ? refusal.status() : passedOn.status();

@@ -6,8 +6,6 @@ import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
-import dev.rafthttp.internal.client.connector.ForwardProxy;
-import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.tls.TlsFilesException;
@@ -31,10 +29,8 @@ import org.eclipse.jetty.client.CompletableResponseListener;
 import org.eclipse.jetty.client.ContentResponse;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Request;
-import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
-import org.eclipse.jetty.util.thread.Scheduler;
 
 /** Asks members for their lists of members. Used by one thread at a time; any thread may close it. */
 public final class MemberListClient implements AutoCloseable {
@@ -173,17 +169,7 @@ public final class MemberListClient implements AutoCloseable {
     private HttpClient start(Way way) {
         Optional<TlsReloader> files =
                 tls.map(given -> reloader(way.isBound() ? given : given.boundBy(MemberBinding.NONE)));
-        HttpClientTransportOverHTTP connections = ClientTls.transport(files);
-        connections.getClientConnector().setSelectors(1);
-        HttpClient http = new AnyHostClient(connections);
-        Scheduler scheduler = threads.newJettyScheduler();
-        http.setExecutor(threads.pool());
-        http.setScheduler(scheduler);
-        http.setSocketAddressResolver(new PeerAddresses(threads.pool(), scheduler, TIMEOUT));
-        http.setConnectTimeout(TIMEOUT.toMillis());
-        http.setFollowRedirects(false);
-        http.setUserAgentField(null);
-        way.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
+        HttpClient http = threads.newHttpClient(ClientTls.transport(files), TIMEOUT, way.forwardProxy());
         LifeCycle.start(http);
         files.ifPresent(TlsReloader::start);
         return http;

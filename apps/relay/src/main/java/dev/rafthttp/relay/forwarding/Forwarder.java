@@ -2,16 +2,14 @@ package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
-import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
-import dev.rafthttp.internal.client.connector.ForwardProxy;
-import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.relay.threads.RelayThreads;
 import java.io.ByteArrayOutputStream;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -20,23 +18,23 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpURI;
-import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.QuietException;
 import org.eclipse.jetty.proxy.ProxyHandler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * A reverse proxy for the requests between etcd members that carry no Raft message, such as {@code /members} and
@@ -81,14 +79,12 @@ public final class Forwarder extends ProxyHandler.Reverse {
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
     private final LogLimiter rejections = new LogLimiter(System::nanoTime);
+    private final LogLimiter timeouts = new LogLimiter(System::nanoTime);
     private final MemberId member;
-    private final boolean isUplink;
     private final PeerPaths paths;
     private final int maxAnonymous;
-    private final RelayThreads threads;
     private final String relay;
-    private final Optional<URI> forwardProxy;
-    private final HttpClientTransportOverHTTP connections;
+    private final HttpClient http;
 
     /** The requests under way, the oldest first. They name no sender. Guarded by its own lock. */
     private final Set<org.eclipse.jetty.client.Request> anonymous = new LinkedHashSet<>();
@@ -116,42 +112,24 @@ public final class Forwarder extends ProxyHandler.Reverse {
         super(request -> HttpURI.build(nextHop.get().resolve("/").toString())
                 .pathQuery(paths.routeOf(request).target()));
         this.member = member;
-        this.isUplink = isUplink;
         this.paths = paths;
         this.maxAnonymous = maxAnonymous;
-        this.threads = threads;
         this.relay = relay;
-        this.forwardProxy = forwardProxy;
-        this.connections = ClientTls.transport(tls);
+        HttpClientTransportOverHTTP connections = ClientTls.transport(tls);
         Duration maxAge = isUplink ? MAX_UPLINK_CONNECTION_AGE : MAX_CONNECTION_AGE;
         ClientTls.limitAge(
                 connections,
                 tls.map(files -> files.files().renewalStep())
                         .filter(step -> step.compareTo(maxAge) < 0)
                         .orElse(maxAge));
+        http = threads.newHttpClient(connections, CONNECT_TIMEOUT, forwardProxy);
+        http.setIdleTimeout((isUplink ? UPLINK_UNUSED_TIMEOUT : UNUSED_TIMEOUT).toMillis());
+        http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
     }
 
     @Override
     protected HttpClient newHttpClient() {
-        ClientConnector connector = connections.getClientConnector();
-        connector.setSelectors(1);
-        connector.setExecutor(threads.pool());
-        connector.setConnectTimeout(CONNECT_TIMEOUT);
-        connector.setIdleTimeout(isUplink ? UPLINK_UNUSED_TIMEOUT : UNUSED_TIMEOUT);
-        return new AnyHostClient(connections);
-    }
-
-    @Override
-    protected void configureHttpClient(HttpClient http) {
-        super.configureHttpClient(http);
-        http.setExecutor(threads.pool());
-        Scheduler scheduler = threads.newJettyScheduler();
-        http.setScheduler(scheduler);
-        http.setSocketAddressResolver(new PeerAddresses(threads.pool(), scheduler, CONNECT_TIMEOUT));
-        http.setConnectTimeout(CONNECT_TIMEOUT.toMillis());
-        http.setMaxConnectionsPerDestination(MAX_CONNECTIONS);
-        http.setUserAgentField(null);
-        forwardProxy.ifPresent(url -> ForwardProxy.use(http, url));
+        return http;
     }
 
     @Override
@@ -290,9 +268,15 @@ public final class Forwarder extends ProxyHandler.Reverse {
         hangUp(request, callback, failure);
     }
 
-    /** No warning: if the member is down, its streams have reported that already. */
+    /** No warning: if the member is down, its streams have reported that already. Only a timeout may be news. */
     private void hangUp(Request request, Callback callback, Throwable failure) {
-        LOG.debug("no response to {} for member {}: {}", request.getHttpURI().getPath(), member, Failures.brief(failure));
+        boolean isTimeout = failure instanceof TimeoutException || failure instanceof SocketTimeoutException;
+        LOG.atLevel(isTimeout && timeouts.acquire() >= 0 ? Level.INFO : Level.DEBUG)
+                .log(
+                        "no response to {} from member {}, so the sender's connection is closed: {}",
+                        request.getHttpURI().getPath(),
+                        member,
+                        Failures.brief(failure));
         request.getConnectionMetaData().getConnection().getEndPoint().close(failure);
         // Jetty would log a stack trace for each of the many requests to a member that is down.
         callback.failed(new QuietException.Exception(failure));

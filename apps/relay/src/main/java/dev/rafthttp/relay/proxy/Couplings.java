@@ -36,6 +36,7 @@ final class Couplings {
     private final Function<MemberId, Optional<StreamControl>> streams;
     private final Coupling.Timer timer;
     private final RelayEvents events;
+    private final OutageLog outages = new OutageLog();
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
 
     /** The etcd versions that the members have announced. Their member proxies announce the same. */
@@ -84,6 +85,7 @@ final class Couplings {
     /** A member has been removed. */
     void forget(MemberId member) {
         versions.remove(member);
+        outages.forget(member);
         forgetRemoval(member);
         couplings.forEach((link, coupling) -> {
             if (link.from().equals(member) || link.to().equals(member)) {
@@ -166,6 +168,19 @@ final class Couplings {
         }
 
         @Override
+        public boolean logsOutages() {
+            return true;
+        }
+
+        @Override
+        public void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {
+            // A removal is logged as such.
+            if (!(cause instanceof RemovedMemberException)) {
+                outages.failed(new OutageLog.Dial(proxied, peer, type), cause);
+            }
+        }
+
+        @Override
         public boolean dialsByItself(MemberId peer, StreamType type) {
             return false;
         }
@@ -214,6 +229,10 @@ final class Couplings {
 
             @Override
             public void streamOpened(StreamType type, Direction direction) {
+                boolean isDialled = topology.isDirect(peer) == (direction == Direction.INBOUND);
+                if (isDialled) {
+                    outages.succeeded(new OutageLog.Dial(proxied, peer, type));
+                }
                 if (!removals.isEmpty()) {
                     removals.computeIfPresent(
                             proxied, (member, removal) -> removal.toldBy().equals(Optional.of(peer)) ? null : removal);

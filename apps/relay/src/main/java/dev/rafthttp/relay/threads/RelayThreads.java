@@ -1,7 +1,15 @@
 package dev.rafthttp.relay.threads;
 
+import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.client.connector.ForwardProxy;
+import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.util.SystemScheduler;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -45,6 +53,26 @@ public final class RelayThreads implements AutoCloseable {
     /** A scheduler on the timer thread, for one client or server of Jetty, which starts and stops it. */
     public Scheduler newJettyScheduler() {
         return new ScheduledExecutorScheduler(timer());
+    }
+
+    /**
+     * An HTTP client on these threads, for requests to next hops that carry no Raft message. The caller starts and stops it.
+     *
+     * @param connectTimeout also for looking a name up
+     */
+    public HttpClient newHttpClient(
+            HttpClientTransportOverHTTP connections, Duration connectTimeout, Optional<URI> forwardProxy) {
+        connections.getClientConnector().setSelectors(1);
+        HttpClient http = new AnyHostClient(connections);
+        Scheduler scheduler = newJettyScheduler();
+        http.setExecutor(pool);
+        http.setScheduler(scheduler);
+        http.setSocketAddressResolver(new PeerAddresses(pool, scheduler, connectTimeout));
+        http.setConnectTimeout(connectTimeout.toMillis());
+        http.setFollowRedirects(false);
+        http.setUserAgentField(null);
+        forwardProxy.ifPresent(url -> ForwardProxy.use(http, url));
+        return http;
     }
 
     /** Starts the pool. */
