@@ -1544,7 +1544,7 @@ components:
           type: string
     PeerStatus:
       type: object
-      required: [id, urls, dialect, received, impersonated, lanes, follower, snapshots]
+      required: [id, urls, dialect, received, impersonated, lanes, snapshots]
       additionalProperties: false
       properties:
         id: {$ref: "#/components/schemas/Id"}
@@ -1567,21 +1567,6 @@ components:
           type: object
           required: [msgapp, message, pipeline]
           additionalProperties: {$ref: "#/components/schemas/Lane"}
-        follower:
-          description: etcd's follower statistics, in nanoseconds.
-          type: object
-          required: [latency, counts]
-          additionalProperties: false
-          properties:
-            latency:
-              type: object
-              required: [currentNanos, averageNanos, standardDeviationNanos, minimumNanos, maximumNanos]
-              additionalProperties:
-                type: number
-            counts:
-              type: object
-              required: [success, fail]
-              additionalProperties: {$ref: "#/components/schemas/Count"}
         link:
           description: How long messages to the peer take. Absent until enough has been measured.
           type: object

@@ -19,7 +19,6 @@ import java.util.Optional;
  * @param lanes the status of each lane
  * @param received how many messages from it were given to Raft
  * @param impersonated how many requests in its name were refused because they came with no certificate of it
- * @param follower the latencies of MsgApp to it
  * @param link how long messages to it take; empty before enough has been measured
  * @param probe the result of the last probe; empty before the first
  * @param snapshots those with data that are being sent to it or received from it, the oldest first
@@ -34,7 +33,6 @@ public record PeerStatus(
         Map<Lane, LaneStatus> lanes,
         long received,
         long impersonated,
-        FollowerStatus follower,
         Optional<LinkStatus> link,
         Optional<ProbeStatus> probe,
         List<SnapshotProgress> snapshots) {
@@ -109,26 +107,6 @@ public record PeerStatus(
      * @param reason the peer's response, or what went wrong, for people
      */
     public record LaneFailure(Instant time, String reason) {}
-
-    /**
-     * etcd's follower statistics: how long it took to hand each MsgApp to the network, and how often that failed.
-     *
-     * @param currentNanos the last latency; this and the following in nanoseconds, 0 before the first
-     * @param averageNanos arithmetic mean
-     * @param standardDeviationNanos population standard deviation
-     * @param minimumNanos lowest
-     * @param maximumNanos highest
-     * @param successes MsgApp written
-     * @param failures MsgApp whose writing failed
-     */
-    public record FollowerStatus(
-            long currentNanos,
-            double averageNanos,
-            double standardDeviationNanos,
-            long minimumNanos,
-            long maximumNanos,
-            long successes,
-            long failures) {}
 
     /**
      * How long messages to a peer take, compared with what is usual for it. This is evaluated twice per second.

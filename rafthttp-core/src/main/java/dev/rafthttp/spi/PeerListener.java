@@ -10,9 +10,11 @@ import dev.rafthttp.raftpb.MessageType;
 import java.util.function.Supplier;
 
 /**
- * Follows what happens between this member and one peer, for metrics, events or a relay. Any thread may call it, also several at
- * once; the events of one lane's streams in one direction come in order. No method may block. {@code sent} and {@code received} are
- * called on the message path, once for all messages of a type that were written or read together.
+ * Follows what happens between this member and one peer, for metrics, events or a relay.
+ *
+ * <p>Any thread may call it, also several at once; the events of one lane's streams in one direction come in order. No
+ * method may block. They are called without a lock, and may call the transport. {@code sent} and {@code received} are
+ * on the message path, and are called once for all messages of a type that were written or read together.
  */
 public interface PeerListener {
     /** Ignores everything. */
@@ -44,23 +46,13 @@ public interface PeerListener {
      */
     default void received(Lane lane, MessageType type, int messages, long bytes) {}
 
-    /** A message to the peer was dropped; also one from the peer, unless {@link #droppedReceived} is overridden. */
-    default void dropped(Lane lane, MessageType type, DropReason reason) {}
-
-    /** A message from the peer was dropped. */
-    default void droppedReceived(Lane lane, MessageType type, DropReason reason) {
-        dropped(lane, type, reason);
-    }
-
-    /** A message of a group to the peer was dropped. Unless it is overridden, it is counted as any other. */
-    default void dropped(Lane lane, long group, MessageType type, DropReason reason) {
-        dropped(lane, type, reason);
-    }
-
-    /** A message of a group from the peer was dropped. Unless it is overridden, it is counted as any other. */
-    default void droppedReceived(Lane lane, long group, MessageType type, DropReason reason) {
-        droppedReceived(lane, type, reason);
-    }
+    /**
+     * A message was dropped.
+     *
+     * @param direction {@code OUTBOUND} for a message to the peer
+     * @param group unsigned; 0 for the single group
+     */
+    default void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {}
 
     /** A stream or post failed, and nobody knows whether the peer has these messages. */
     default void inDoubt(Lane lane, long messages) {}
@@ -92,52 +84,20 @@ public interface PeerListener {
     /** A stream from the peer was closed because its bytes were not frames. */
     default void corrupt(Lane lane) {}
 
-    /** A request that named the peer as its sender came with no certificate of that peer, and was refused. */
-    default void impersonated() {}
-
     /** The peer became active, or is no longer active. */
     default void active(boolean active) {}
 
     /** Raft was told that the peer is unreachable. */
     default void unreachable() {}
 
-    /** The sending of a snapshot with its data began; etcd's {@code snapshot_send_inflights_total} goes up. */
-    default void snapshotSending() {}
-
     /**
-     * The peer took the snapshot; etcd's {@code snapshot_send_success} and
-     * {@code snapshot_send_total_duration_seconds}.
+     * The transfer of a snapshot with its data has ended.
      *
-     * @param bytes of the message and the snapshot data
-     * @param nanos how long that took
+     * @param succeeded whether the receiver has stored the data, and its Raft has taken the message
+     * @param bytes how many were transferred, of the message and the data
+     * @param nanos how long the transfer took
      */
-    default void snapshotSent(long bytes, long nanos) {}
-
-    /**
-     * The peer did not take the snapshot, or this is unknown; etcd's {@code snapshot_send_failures}.
-     *
-     * @param bytes how many were handed to the network
-     */
-    default void snapshotSendFailed(long bytes) {}
-
-    /** A snapshot with its data began to arrive; etcd's {@code snapshot_receive_inflights_total} goes up. */
-    default void snapshotReceiving() {}
-
-    /**
-     * The snapshot was taken; etcd's {@code snapshot_receive_success} and
-     * {@code snapshot_receive_total_duration_seconds}.
-     *
-     * @param bytes of the message and the snapshot data
-     * @param nanos how long that took
-     */
-    default void snapshotReceived(long bytes, long nanos) {}
-
-    /**
-     * The snapshot did not arrive completely, or was refused; etcd's {@code snapshot_receive_failures}.
-     *
-     * @param bytes how many arrived
-     */
-    default void snapshotReceiveFailed(long bytes) {}
+    default void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {}
 
     /** A snapshot is still under way, in either direction. Called at most once per second for each. */
     default void snapshotProgress(SnapshotProgress progress) {}

@@ -105,14 +105,14 @@ class UserCodeIT {
                 "SnapshotSource.close",
                 "CompletionStage.whenComplete",
                 "RaftCallback.reportSnapshot",
-                "PeerListener.snapshotSent"),
+                "PeerListener.snapshotEnded"),
         RECEIVE_SNAPSHOT(
                 test -> test.sendSnapshot(test.b, B, A),
                 "SnapshotReceiver.directory",
                 "SnapshotReceiver.admit",
                 "SnapshotReceiver.freeBytes",
                 "SnapshotReceiver.receive",
-                "PeerListener.snapshotReceived"),
+                "PeerListener.snapshotEnded"),
         OUTAGE(
                 UserCodeIT::outage,
                 "RaftCallback.reportUnreachable",

@@ -5,9 +5,9 @@ import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.traffic.Direction;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.DirectionCounts.TypeCounts;
+import dev.rafthttp.relay.traffic.MemberPair;
 import dev.rafthttp.relay.traffic.Traffic;
 import io.prometheus.metrics.model.registry.Collector;
 import java.util.HashMap;
@@ -73,7 +73,7 @@ final class RelayMetrics {
         for (RelayMember member : membership.all()) {
             present.add(member.id());
         }
-        traffic.directions().forEach((Direction direction, DirectionCounts counts) -> {
+        traffic.directions().forEach((MemberPair direction, DirectionCounts counts) -> {
             if (present.contains(direction.from()) && present.contains(direction.to())) {
                 reader.read(direction.from().toString(), direction.to().toString(), counts);
             }

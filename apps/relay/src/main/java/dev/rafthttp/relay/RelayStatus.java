@@ -12,8 +12,8 @@ import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.proxy.MemberProxy;
 import dev.rafthttp.relay.proxy.Removal;
 import dev.rafthttp.relay.proxy.Topology;
-import dev.rafthttp.relay.traffic.Direction;
 import dev.rafthttp.relay.traffic.DirectionCounts;
+import dev.rafthttp.relay.traffic.MemberPair;
 import dev.rafthttp.relay.traffic.Traffic;
 import java.util.HashMap;
 import java.util.List;
@@ -64,10 +64,10 @@ final class RelayStatus {
             long corrupt,
             long inDoubt,
             Map<MessageType, DirectionCounts.TypeCounts> types) {
-        static Counts of(Optional<Direction> direction, DirectionCounts counts) {
+        static Counts of(Optional<MemberPair> direction, DirectionCounts counts) {
             return new Counts(
-                    direction.map(Direction::from),
-                    direction.map(Direction::to),
+                    direction.map(MemberPair::from),
+                    direction.map(MemberPair::to),
                     counts.undecodableSum(),
                     counts.corruptSum(),
                     counts.inDoubtSum(),

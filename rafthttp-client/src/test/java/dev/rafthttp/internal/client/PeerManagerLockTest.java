@@ -10,6 +10,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +28,7 @@ class PeerManagerLockTest {
     private final List<String> outcomes = new CopyOnWriteArrayList<>();
     private final PeerManager manager = new PeerManager(config().build(), new Reports(), id -> new PeerListener() {
         @Override
-        public void dropped(Lane lane, MessageType type, DropReason reason) {
+        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
             outcomes.add(addOnAnotherThread());
         }
     });

@@ -25,6 +25,7 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.LogLines;
@@ -53,7 +54,7 @@ class PeerManagerTest {
     private final List<String> dropped = new CopyOnWriteArrayList<>();
     private final TransportListener metrics = id -> new PeerListener() {
         @Override
-        public void dropped(Lane lane, MessageType type, DropReason reason) {
+        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
             dropped.add(id + " " + type + " " + reason);
         }
     };

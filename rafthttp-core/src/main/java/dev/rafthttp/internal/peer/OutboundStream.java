@@ -112,7 +112,6 @@ public final class OutboundStream {
     private @Nullable ByteBuffer piece;
 
     private int batchMessages;
-    private int batchMsgApps;
     private long batchStartNanos;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
@@ -228,9 +227,7 @@ public final class OutboundStream {
             batchStartNanos = clock.nanoTime();
             hasSentSinceHeartbeat = true;
         }
-        if (message.getType() == MessageType.MsgApp) {
-            batchMsgApps++;
-        } else if (message.getType() == MessageType.MsgSnap) {
+        if (message.getType() == MessageType.MsgSnap) {
             snapshots.add(new UnreadSnapshot(envelope, counters.sent() + batchMessages));
         }
         long before = batch.size();
@@ -277,10 +274,8 @@ public final class OutboundStream {
         long now = clock.nanoTime();
         piece = batch.next();
         if (piece == null) {
-            stats.written(now - batchStartNanos, batchMsgApps);
             counters.written(batchMessages);
             batchMessages = 0;
-            batchMsgApps = 0;
             batch.clear();
         }
         listener.written(now);
@@ -411,7 +406,6 @@ public final class OutboundStream {
             closeSink(cause);
         }
         snapshots.forEach(unread -> report(unread, SnapshotStatus.FAILURE));
-        stats.unwritten(batchMsgApps);
         stats.inDoubt(type.lane(), counters.inDoubt());
         if (!isFinished) {
             stats.detached(type, cause);

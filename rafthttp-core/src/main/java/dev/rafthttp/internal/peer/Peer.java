@@ -803,7 +803,6 @@ public final class Peer {
                 lanes,
                 stats.received(),
                 stats.impersonations(),
-                stats.follower(),
                 stats.link(),
                 stats.probe(),
                 stats.snapshots());

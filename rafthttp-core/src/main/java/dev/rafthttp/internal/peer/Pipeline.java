@@ -30,7 +30,6 @@ final class Pipeline {
     private final int maxInFlight;
     private final Poster poster;
     private final UrlPicker urls;
-    private final Clock clock;
     private final PeerStats stats;
     private final Mailbox mailbox;
     private final Flusher flusher;
@@ -48,7 +47,6 @@ final class Pipeline {
         this.maxInFlight = config.capacities().pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
-        this.clock = clock;
         this.stats = stats;
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
@@ -93,7 +91,7 @@ final class Pipeline {
     }
 
     private void post(Envelope envelope) {
-        Post post = new Post(envelope, urls.pick(), clock.nanoTime());
+        Post post = new Post(envelope, urls.pick());
         // Under way before it leaves the queue, so that the status never misses it.
         inFlight.incrementAndGet();
         bulkInFlight += post.isBulk ? 1 : 0;
@@ -113,15 +111,13 @@ final class Pipeline {
         private final Message message;
         private final boolean isBulk;
         private final URI url;
-        private final long startNanos;
         private boolean begun;
         private boolean over;
 
-        Post(Envelope envelope, URI url, long startNanos) {
+        Post(Envelope envelope, URI url) {
             this.message = envelope.message();
             this.isBulk = SendQueue.isBulk(envelope);
             this.url = url;
-            this.startNanos = startNanos;
         }
 
         @Override
@@ -136,7 +132,7 @@ final class Pipeline {
 
         @Override
         public void delivered() {
-            end(() -> stats.posted(message, clock.nanoTime() - startNanos));
+            end(() -> stats.posted(message));
         }
 
         @Override

@@ -39,7 +39,7 @@ public final class SnapshotDelivery {
         this.stats = stats;
         this.startNanos = clock.nanoTime();
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-        this.meter = stats.snapshotSending(group, metadata.getTerm(), metadata.getIndex());
+        this.meter = stats.snapshotBegun(true, group, metadata.getTerm(), metadata.getIndex());
     }
 
     /** The group of the snapshot, or {@link Envelope#NO_GROUP}. */
@@ -95,30 +95,34 @@ public final class SnapshotDelivery {
 
     /** The peer has stored the snapshot data, and its Raft has taken the message. */
     public void delivered() {
-        if (end()) {
-            stats.snapshotSent(group, message, bytes.get(), clock.nanoTime() - startNanos);
+        if (end(true)) {
+            stats.posted(group, message);
         }
     }
 
     /** The peer responded, and has not taken the snapshot. */
     public void refused(RaftTransportException cause) {
-        if (end()) {
+        if (end(false)) {
             urls.unreachable(url);
-            stats.snapshotRefused(group, message, bytes.get(), cause);
+            stats.postRefused(group, message, cause);
         }
     }
 
     /** No response came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
     public void failed(RaftTransportException cause) {
-        if (end()) {
+        if (end(false)) {
             urls.unreachable(url);
-            stats.snapshotFailed(group, message, begun.get(), bytes.get(), cause);
+            stats.postFailed(group, message, begun.get(), cause);
         }
     }
 
-    private boolean end() {
-        stats.snapshotEnded(meter);
-        return ended.compareAndSet(false, true);
+    /** Returns whether this is the first outcome. */
+    private boolean end(boolean succeeded) {
+        boolean isFirst = ended.compareAndSet(false, true);
+        if (isFirst) {
+            stats.snapshotEnded(meter, succeeded, bytes.get(), clock.nanoTime() - startNanos);
+        }
+        return isFirst;
     }
 
     @Override

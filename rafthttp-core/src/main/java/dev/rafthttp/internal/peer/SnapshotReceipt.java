@@ -16,7 +16,7 @@ public final class SnapshotReceipt {
         this.clock = clock;
         this.stats = stats;
         this.startNanos = clock.nanoTime();
-        this.meter = stats.snapshotReceiving(group, term, index);
+        this.meter = stats.snapshotBegun(false, group, term, index);
     }
 
     public SnapshotMeter meter() {
@@ -25,14 +25,12 @@ public final class SnapshotReceipt {
 
     /** The snapshot data is stored, and Raft has taken the message. */
     public void taken(long bytes) {
-        stats.snapshotEnded(meter);
-        stats.snapshotReceived(bytes, clock.nanoTime() - startNanos);
+        stats.snapshotEnded(meter, true, bytes, clock.nanoTime() - startNanos);
     }
 
     /** The snapshot did not arrive completely, or was refused. */
     public void failed(long bytes) {
-        stats.snapshotEnded(meter);
-        stats.snapshotReceiveFailed(bytes);
+        stats.snapshotEnded(meter, false, bytes, clock.nanoTime() - startNanos);
     }
 
     @Override

@@ -4,7 +4,9 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
@@ -17,6 +19,14 @@ import org.jspecify.annotations.Nullable;
 final class LaneCounters {
     private static final DropReason[] REASONS = DropReason.values();
 
+    /** Log lines per interval about streams. A member that restarts twice needs this many. */
+    private static final int STREAM_LINES = 12;
+
+    /** About a minute of link heartbeats at the default interval. */
+    private static final int ROUND_TRIPS = 128;
+
+    private final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
+    private final LogLimiter streamLog;
     private final AtomicLong sent = new AtomicLong();
     private final AtomicLong delivered = new AtomicLong();
     private final AtomicLong inDoubt = new AtomicLong();
@@ -25,8 +35,26 @@ final class LaneCounters {
     private final AtomicLong bytesAfter = new AtomicLong();
     private final AtomicLong mismatches = new AtomicLong();
     private volatile @Nullable LaneFailure lastFailure;
+    private volatile boolean batched;
     private volatile boolean hasChecksums;
     private volatile Optional<String> compression = Optional.empty();
+
+    LaneCounters(Clock clock) {
+        streamLog = new LogLimiter(clock::nanoTime, STREAM_LINES);
+    }
+
+    /** As {@link LogLimiter#acquire}, for a line about a stream of this lane. */
+    long acquireStreamLine() {
+        return streamLog.acquire();
+    }
+
+    void roundTrip(long nanos) {
+        roundTrips.record(nanos);
+    }
+
+    void batched(boolean isBatched) {
+        batched = isBatched;
+    }
 
     void sent(int messages) {
         sent.addAndGet(messages);
@@ -77,20 +105,13 @@ final class LaneCounters {
     }
 
     /** The lane's status now. The parameters are what only the lane's owner knows. */
-    LaneStatus status(
-            boolean attached,
-            boolean batched,
-            int queuedMessages,
-            long queuedBytes,
-            long underWay,
-            long roundTripP50,
-            long roundTripP99) {
+    LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long underWay) {
         // In this order, so that no message is seen as delivered before it is seen as sent.
         long deliveredSoFar = delivered.get();
         long inDoubtSoFar = inDoubt.get();
         return new LaneStatus(
                 attached,
-                batched,
+                attached && batched,
                 queuedMessages,
                 queuedBytes,
                 underWay,
@@ -98,8 +119,8 @@ final class LaneCounters {
                 deliveredSoFar,
                 inDoubtSoFar,
                 dropped(),
-                roundTripP50,
-                roundTripP99,
+                roundTrips.quantile(0.5),
+                roundTrips.quantile(0.99),
                 Optional.ofNullable(lastFailure),
                 new Encoding(hasChecksums, compression, bytesBefore.get(), bytesAfter.get(), mismatches.get()));
     }

@@ -40,10 +40,9 @@ public final class Listeners {
 
     /** A message to a member that is not a peer was dropped. */
     public void droppedForUnknown(MemberId id, long group, MessageType type) {
-        Consumer<PeerListener> event = group == Envelope.NO_GROUP
-                ? peer -> peer.dropped(Lane.of(type), type, DropReason.UNKNOWN_PEER)
-                : peer -> peer.dropped(Lane.inGroup(type), group, type, DropReason.UNKNOWN_PEER);
-        all.forEach(each -> guarded(() -> event.accept(each.forUnknown(id))));
+        Lane lane = group == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
+        all.forEach(each -> guarded(
+                () -> each.forUnknown(id).dropped(Direction.OUTBOUND, lane, group, type, DropReason.UNKNOWN_PEER)));
     }
 
     private void guarded(Runnable call) {

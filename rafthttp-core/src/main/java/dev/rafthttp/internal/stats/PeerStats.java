@@ -6,7 +6,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
@@ -49,12 +48,6 @@ import org.slf4j.event.Level;
 public class PeerStats {
     private static final Logger LOG = LoggerFactory.getLogger(PeerStats.class);
 
-    /** Lines per interval about streams. A member that restarts twice needs this many; more lines tell nothing new. */
-    private static final int STREAM_LINES = 12;
-
-    /** About a minute of link heartbeats at the default interval. */
-    private static final int ROUND_TRIPS = 128;
-
     private final MemberId peer;
     private final Supplier<List<URI>> urls;
     private final Dialect dialect;
@@ -62,8 +55,7 @@ public class PeerStats {
     private final RaftReports reports;
     private final Clock clock;
     private final Level outageLevel;
-    private final LaneStats[] lanes;
-    private final FollowerStats follower = new FollowerStats();
+    private final LaneCounters[] lanes;
     private final LongAdder received = new LongAdder();
     private final LongAdder impersonated = new LongAdder();
     private final Activity activity;
@@ -79,18 +71,6 @@ public class PeerStats {
 
     /** False for etcd's dialect, and for a peer whose acknowledgements do not count link heartbeats. */
     private volatile boolean hasStreamRoundTrips;
-
-    /** The counts and the log limit of one lane. */
-    private static final class LaneStats {
-        private final LaneCounters counters = new LaneCounters();
-        private final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
-        private final LogLimiter streamLog;
-        private volatile boolean batched;
-
-        LaneStats(Clock clock) {
-            streamLog = new LogLimiter(clock::nanoTime, STREAM_LINES);
-        }
-    }
 
     /**
      * Begins with all counts at zero.
@@ -116,7 +96,7 @@ public class PeerStats {
         this.reports = reports;
         this.clock = scheduler;
         this.lanes =
-                Stream.of(Lane.values()).map(lane -> new LaneStats(scheduler)).toArray(LaneStats[]::new);
+                Stream.of(Lane.values()).map(lane -> new LaneCounters(scheduler)).toArray(LaneCounters[]::new);
         this.activity = new Activity(scheduler, active -> listeners.tell(each -> each.active(active)));
         this.outage =
                 new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
@@ -127,10 +107,6 @@ public class PeerStats {
     }
 
     private LaneCounters counters(Lane lane) {
-        return lane(lane).counters;
-    }
-
-    private LaneStats lane(Lane lane) {
         return lanes[lane.ordinal()];
     }
 
@@ -167,10 +143,7 @@ public class PeerStats {
     public void dropped(Lane lane, long group, Message m, DropReason reason) {
         boolean isInGroup = group != Envelope.NO_GROUP;
         counters(lane).dropped(reason);
-        listeners.tell(
-                isInGroup
-                        ? each -> each.dropped(lane, group, m.getType(), reason)
-                        : each -> each.dropped(lane, m.getType(), reason));
+        listeners.tell(each -> each.dropped(Direction.OUTBOUND, lane, group, m.getType(), reason));
         boolean isPostsEnd =
                 lane == Lane.PIPELINE && (reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE);
         if (m.getType() == MessageType.MsgSnap && !isPostsEnd) {
@@ -206,20 +179,6 @@ public class PeerStats {
     /** Tells Raft how the sending of a MsgSnap has ended. */
     public void reportSnapshot(long group, Message m, SnapshotStatus status) {
         reports.snapshot(new Envelope(peer, group, m), status);
-    }
-
-    /**
-     * The operating system has all bytes of a stream's batch.
-     *
-     * @param msgApps how many of its messages are MsgApp
-     */
-    public void written(long tookNanos, int msgApps) {
-        follower.succeeded(tookNanos, msgApps);
-    }
-
-    /** A stream closed before the operating system had all bytes of these MsgApp. */
-    public void unwritten(int msgApps) {
-        follower.failed(msgApps);
     }
 
     // Streams to the peer.
@@ -296,7 +255,7 @@ public class PeerStats {
             hasStreamRoundTrips = true;
             delay.detached(Lane.PIPELINE);
         }
-        lane(type.lane()).roundTrips.record(nanos);
+        counters(type.lane()).roundTrip(nanos);
         delay.roundTrip(type.lane(), nanos);
         if (type == StreamType.MESSAGE) {
             detector.measured(nanos);
@@ -312,15 +271,13 @@ public class PeerStats {
     // Posts to the peer, with and without data.
 
     /** The peer has taken a message that was posted. */
-    public void posted(Message m, long tookNanos) {
-        posted(Envelope.NO_GROUP, m, tookNanos);
+    public void posted(Message m) {
+        posted(Envelope.NO_GROUP, m);
     }
 
-    private void posted(long group, Message m, long tookNanos) {
+    /** The same for a post or upload of any group. */
+    public void posted(long group, Message m) {
         counters(Lane.PIPELINE).delivered(1);
-        if (isMsgApp(m)) {
-            follower.succeeded(tookNanos, 1);
-        }
         activity.posted();
         outageEnded();
         if (m.getType() == MessageType.MsgSnap) {
@@ -333,7 +290,8 @@ public class PeerStats {
         postRefused(Envelope.NO_GROUP, m, cause);
     }
 
-    private void postRefused(long group, Message m, RaftTransportException cause) {
+    /** The same for a post or upload of any group. */
+    public void postRefused(long group, Message m, RaftTransportException cause) {
         dropped(Lane.PIPELINE, group, m, DropReason.REFUSED);
         if (cause instanceof RemovedMemberException removed) {
             reports.removed(removed);
@@ -350,7 +308,8 @@ public class PeerStats {
         postFailed(Envelope.NO_GROUP, m, begun, cause);
     }
 
-    private void postFailed(long group, Message m, boolean begun, Throwable cause) {
+    /** The same for a post or upload of any group. */
+    public void postFailed(long group, Message m, boolean begun, Throwable cause) {
         if (begun) {
             inDoubt(Lane.PIPELINE, 1);
         } else {
@@ -360,9 +319,6 @@ public class PeerStats {
     }
 
     private void postEnded(long group, Message m, Throwable cause) {
-        if (isMsgApp(m)) {
-            follower.failed(1);
-        }
         failure(Lane.PIPELINE, cause);
         activity.postFailed();
         if (m.getType() == MessageType.MsgSnap) {
@@ -374,25 +330,17 @@ public class PeerStats {
         }
     }
 
-    private static boolean isMsgApp(Message m) {
-        return m.getType() == MessageType.MsgApp;
-    }
-
-    /** A snapshot with its data begins to be sent. It ends as sent, refused or failed. */
-    public SnapshotMeter snapshotSending(long group, long term, long index) {
-        listeners.tell(PeerListener::snapshotSending);
-        return meter(true, group, term, index);
-    }
-
-    private SnapshotMeter meter(boolean outbound, long group, long term, long index) {
+    /** A snapshot with its data begins to be sent or received. {@link #snapshotEnded} must follow. */
+    public SnapshotMeter snapshotBegun(boolean outbound, long group, long term, long index) {
         SnapshotMeter meter = new SnapshotMeter(outbound, group, term, index, clock, this);
         snapshots.add(meter);
         return meter;
     }
 
-    /** A snapshot is no longer under way, in either direction. */
-    public void snapshotEnded(SnapshotMeter meter) {
+    /** @param bytes how many were transferred, of the message and the data */
+    public void snapshotEnded(SnapshotMeter meter, boolean succeeded, long bytes, long tookNanos) {
         snapshots.remove(meter);
+        listeners.tell(each -> each.snapshotEnded(meter.direction(), succeeded, bytes, tookNanos));
     }
 
     void snapshotProgress(SnapshotMeter meter) {
@@ -404,37 +352,6 @@ public class PeerStats {
 
     void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {
         listeners.tell(each -> each.snapshotRetried(direction, reason));
-    }
-
-    /**
-     * The peer has stored a snapshot, and its Raft has the message.
-     *
-     * @param bytes of the message and the snapshot data
-     */
-    public void snapshotSent(long group, Message m, long bytes, long tookNanos) {
-        listeners.tell(each -> each.snapshotSent(bytes, tookNanos));
-        posted(group, m, tookNanos);
-    }
-
-    /**
-     * The peer responded, and has not taken a snapshot.
-     *
-     * @param bytes how many were handed to the network
-     */
-    public void snapshotRefused(long group, Message m, long bytes, RaftTransportException cause) {
-        listeners.tell(each -> each.snapshotSendFailed(bytes));
-        postRefused(group, m, cause);
-    }
-
-    /**
-     * The post of a snapshot failed.
-     *
-     * @param begun whether it is unknown if the peer has the snapshot. If false, nothing of it was written
-     * @param bytes how many were handed to the network
-     */
-    public void snapshotFailed(long group, Message m, boolean begun, long bytes, RaftTransportException cause) {
-        listeners.tell(each -> each.snapshotSendFailed(bytes));
-        postFailed(group, m, begun, cause);
     }
 
     // Messages and streams from the peer.
@@ -453,10 +370,7 @@ public class PeerStats {
     /** A message of the peer is dropped instead of given to Raft. A rejected post is logged with its response. */
     public void droppedReceived(Lane lane, long group, Message m, DropReason reason) {
         counters(lane).dropped(reason);
-        listeners.tell(
-                group == Envelope.NO_GROUP
-                        ? each -> each.droppedReceived(lane, m.getType(), reason)
-                        : each -> each.droppedReceived(lane, group, m.getType(), reason));
+        listeners.tell(each -> each.dropped(Direction.INBOUND, lane, group, m.getType(), reason));
         switch (reason) {
             case PAUSED, CLOSED -> {}
             case PROPOSALS_FULL, BACKLOG_FULL -> dropLog.received(lane, group, m, reason);
@@ -511,23 +425,6 @@ public class PeerStats {
     /** Another member's certificate came with a request in the peer's name, which was refused. */
     public void impersonated() {
         impersonated.increment();
-        listeners.tell(PeerListener::impersonated);
-    }
-
-    /** A snapshot with its data begins to arrive. One of the next two methods tells how that ended. */
-    public SnapshotMeter snapshotReceiving(long group, long term, long index) {
-        listeners.tell(PeerListener::snapshotReceiving);
-        return meter(false, group, term, index);
-    }
-
-    /** A snapshot is stored, and Raft has its message. */
-    public void snapshotReceived(long bytes, long tookNanos) {
-        listeners.tell(each -> each.snapshotReceived(bytes, tookNanos));
-    }
-
-    /** A snapshot did not arrive completely, or was refused. */
-    public void snapshotReceiveFailed(long bytes) {
-        listeners.tell(each -> each.snapshotReceiveFailed(bytes));
     }
 
     // The peer as a whole.
@@ -571,7 +468,7 @@ public class PeerStats {
 
     /** Whether the stream that is about to be attached to a lane consists of finite posts. */
     public void batched(StreamType type, boolean isBatched) {
-        lane(type.lane()).batched = isBatched;
+        counters(type.lane()).batched(isBatched);
     }
 
     /** What the stream that is about to be attached to a lane has, or the last snapshot. */
@@ -652,7 +549,7 @@ public class PeerStats {
      * @return the end of the line, which tells how many lines were left out; empty if this line is not to be logged
      */
     public Optional<String> streamLine(StreamType type) {
-        long suppressed = lane(type.lane()).streamLog.acquire();
+        long suppressed = counters(type.lane()).acquireStreamLine();
         if (suppressed < 0) {
             return Optional.empty();
         }
@@ -663,25 +560,12 @@ public class PeerStats {
 
     /** The counts of a lane. The parameters after the lane are what only the lane itself knows. */
     public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long underWay) {
-        LaneStats own = lane(lane);
-        return own.counters.status(
-                attached,
-                attached && own.batched,
-                queuedMessages,
-                queuedBytes,
-                underWay,
-                own.roundTrips.quantile(0.5),
-                own.roundTrips.quantile(0.99));
+        return counters(lane).status(attached, queuedMessages, queuedBytes, underWay);
     }
 
     /** The snapshots that are under way, the oldest first. */
     public List<SnapshotProgress> snapshots() {
         return snapshots.stream().map(SnapshotMeter::progress).toList();
-    }
-
-    /** How long it takes to hand MsgApp to the network. */
-    public FollowerStatus follower() {
-        return follower.status();
     }
 
     /** How long messages to the peer take; empty before the first evaluation. */
@@ -707,11 +591,5 @@ public class PeerStats {
     /** The result of the last probe; empty before the first. */
     public Optional<ProbeStatus> probe() {
         return Optional.ofNullable(probe);
-    }
-
-    @Override
-    public String toString() {
-        return "statistics of peer " + peer + ", " + received + " messages received"
-                + activeSince().map(since -> ", active since " + since).orElse(", not active");
     }
 }

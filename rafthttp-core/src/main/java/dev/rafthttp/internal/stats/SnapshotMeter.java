@@ -91,7 +91,7 @@ public final class SnapshotMeter {
             retries.merge(reason, 1, Integer::sum);
             lastError = error;
         }
-        stats.snapshotRetried(outbound ? Direction.OUTBOUND : Direction.INBOUND, reason);
+        stats.snapshotRetried(direction(), reason);
         reportIfDue();
     }
 
@@ -105,6 +105,10 @@ public final class SnapshotMeter {
             reportedNanos = now;
         }
         stats.snapshotProgress(this);
+    }
+
+    Direction direction() {
+        return outbound ? Direction.OUTBOUND : Direction.INBOUND;
     }
 
     synchronized SnapshotProgress progress() {

@@ -17,6 +17,7 @@ import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +33,6 @@ class PeerSnapshotTest {
     @Test
     void shouldReportFinishOnceWhenThePeerHasTakenIt() {
         SnapshotDelivery delivery = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
-        assertThat(bench.metrics.count("snapshotSending")).isEqualTo(1);
         delivery.wrote(1000);
         delivery.wrote(24);
         assertThat(bench.raft.snapshots()).isEmpty();
@@ -46,8 +46,8 @@ class PeerSnapshotTest {
         assertThat(bench.raft.snapshots()).containsExactly(FINISH);
         assertThat(bench.raft.unreachable()).isEmpty();
         assertThat(bench.peer.activeSince()).isPresent();
-        assertThat(bench.metrics.count("snapshotSent")).isEqualTo(1024);
-        assertThat(bench.metrics.count("snapshotSendFailed")).isZero();
+        assertThat(bench.metrics.count("snapshotBytes", Direction.OUTBOUND)).isEqualTo(1024);
+        assertThat(bench.metrics.count("snapshotFailures", Direction.OUTBOUND)).isZero();
     }
 
     @Test
@@ -89,8 +89,8 @@ class PeerSnapshotTest {
         assertThat(bench.raft.snapshots()).containsExactly(FAILURE);
         assertThat(bench.raft.unreachable()).containsExactly(ID);
         assertThat(bench.raft.removals()).isEmpty();
-        assertThat(bench.metrics.count("snapshotSent")).isZero();
-        assertThat(bench.metrics.count("snapshotSendFailed")).isEqualTo(1);
+        assertThat(bench.metrics.count("snapshotBytes", Direction.OUTBOUND)).isZero();
+        assertThat(bench.metrics.count("snapshotFailures", Direction.OUTBOUND)).isEqualTo(1);
     }
 
     @Test
@@ -180,9 +180,8 @@ class PeerSnapshotTest {
         bench.peer.receivingSnapshot(0, 1, 1).failed(100);
 
         assertThat(bench.peer.status().received()).isEqualTo(2);
-        assertThat(bench.metrics.count("snapshotReceiving")).isEqualTo(2);
-        assertThat(bench.metrics.count("snapshotReceived")).isEqualTo(5000);
-        assertThat(bench.metrics.count("snapshotReceiveFailed")).isEqualTo(1);
+        assertThat(bench.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);
+        assertThat(bench.metrics.count("snapshotFailures", Direction.INBOUND)).isEqualTo(1);
     }
 
     @Test

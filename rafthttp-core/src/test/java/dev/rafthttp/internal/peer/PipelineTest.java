@@ -9,7 +9,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RemovedMemberException;
@@ -23,7 +22,6 @@ import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -200,23 +198,6 @@ class PipelineTest {
         offer(heartbeat(4));
 
         assertThat(poster.posts().stream().map(ScriptedPoster.Post::url)).containsExactly(A, B, A, A);
-    }
-
-    @Test
-    void shouldRecordLatencyAndFailuresOfMsgAppOnly() {
-        for (Message message : List.of(app(1), app(2), heartbeat(1), heartbeat(2))) {
-            offer(message);
-        }
-        fixture.scheduler.advance(Duration.ofMillis(3));
-        poster.outcome(0).delivered();
-        poster.outcome(1).failed(new IOException("connection reset"));
-        poster.outcome(2).delivered();
-        poster.outcome(3).failed(new IOException("connection reset"));
-
-        FollowerStatus status = stats.follower();
-        assertThat(status.successes()).isEqualTo(1);
-        assertThat(status.failures()).isEqualTo(1);
-        assertThat(status.currentNanos()).isEqualTo(3_000_000);
     }
 
     @Test

@@ -5,7 +5,6 @@ import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedSink;
@@ -152,57 +151,6 @@ class StreamWriterAccountTest {
 
         assertAccount(3, 0, 2);
         assertThat(bench.fixture.metrics.count("inDoubt", Lane.MESSAGE)).isEqualTo(2);
-    }
-
-    @Test
-    void shouldRecordForEachMsgAppHowLongItsBatchTook() {
-        bench.attach(sink.completeWhenTold());
-        writeFor(Duration.ofMillis(10), 1);
-        writeFor(Duration.ofMillis(40), 2);
-
-        FollowerStatus status = bench.stats.follower();
-        assertThat(status.successes()).isEqualTo(3);
-        assertThat(status.failures()).isZero();
-        assertThat(status.currentNanos()).isEqualTo(40_000_000);
-        assertThat(status.minimumNanos()).isEqualTo(10_000_000);
-        assertThat(status.maximumNanos()).isEqualTo(40_000_000);
-        assertThat(status.averageNanos()).isEqualTo(30_000_000);
-    }
-
-    @Test
-    void shouldRecordNothingForOtherMessages() {
-        bench.attach(sink);
-
-        bench.send(heartbeat(1));
-
-        assertThat(bench.stats.follower().successes()).isZero();
-    }
-
-    @Test
-    void shouldRecordAFailureForEachMsgAppOfABatchWhoseWriteFails() {
-        bench.attach(sink.completeWhenTold());
-        bench.send(heartbeat(1));
-        bench.send(app(1));
-        bench.send(app(2));
-        bench.succeed(sink);
-
-        sink.fail(new IOException("broken pipe"));
-
-        assertThat(bench.stats.follower().failures()).isEqualTo(2);
-        assertThat(bench.stats.follower().successes()).isZero();
-    }
-
-    @Test
-    void shouldRecordASuccessWhenTheStreamEndsAfterTheBatchWasWritten() {
-        OutboundStream stream = bench.attach(sink.completeWhenTold());
-        bench.send(app(1));
-        sink.succeed();
-
-        stream.close(RESET);
-        bench.fixture.executor.runAll();
-
-        assertThat(bench.stats.follower().successes()).isEqualTo(1);
-        assertThat(bench.stats.follower().failures()).isZero();
     }
 
     @Test

@@ -145,7 +145,11 @@ final class Link implements PeerListener {
     }
 
     @Override
-    public void dropped(Lane lane, MessageType type, DropReason reason) {
+    public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+        if (direction == Direction.INBOUND) {
+            droppedReceived(group, type, reason);
+            return;
+        }
         dropped++;
         refusedPosts += reason == DropReason.REFUSED ? 1 : 0;
         unexplained -= countOf(type);
@@ -153,15 +157,9 @@ final class Link implements PeerListener {
         checker.changed(this);
     }
 
-    @Override
-    public void droppedReceived(Lane lane, MessageType type, DropReason reason) {
+    private void droppedReceived(long group, MessageType type, DropReason reason) {
         checker.saw("received, " + reason.label());
-    }
-
-    @Override
-    public void droppedReceived(Lane lane, long group, MessageType type, DropReason reason) {
-        droppedReceived(lane, type, reason);
-        if (reason == DropReason.BACKLOG_FULL || reason == DropReason.CLOSED) {
+        if (group != 0 && (reason == DropReason.BACKLOG_FULL || reason == DropReason.CLOSED)) {
             checker.droppedFromBacklog(to, owner.id).addAndGet(countOf(type));
         }
     }

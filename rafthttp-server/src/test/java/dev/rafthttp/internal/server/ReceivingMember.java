@@ -19,6 +19,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.snapshot.Uploads;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.TransportListener;
@@ -99,14 +100,12 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                 }
 
                 @Override
-                public void snapshotReceived(long bytes, long nanos) {
-                    snapshotOutcomes.add("received " + bytes);
+                public void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
+                    if (direction == Direction.INBOUND) {
+                        snapshotOutcomes.add((succeeded ? "received " : "failed ") + bytes);
+                    }
                 }
 
-                @Override
-                public void snapshotReceiveFailed(long bytes) {
-                    snapshotOutcomes.add("failed " + bytes);
-                }
             };
         }
     }

@@ -4,7 +4,6 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import java.net.URI;
@@ -27,33 +26,9 @@ public record PeerDocument(
         long received,
         long impersonated,
         Map<Lane, LaneStatus> lanes,
-        Follower follower,
         Optional<LinkStatus> link,
         List<SnapshotDocument> snapshots,
         Optional<String> name) {
-
-    /** etcd's follower statistics, but in nanoseconds, as all durations in this document. */
-    record Follower(Latency latency, Counts counts) {
-        static Follower of(FollowerStatus follower) {
-            return new Follower(
-                    new Latency(
-                            follower.currentNanos(),
-                            follower.averageNanos(),
-                            follower.standardDeviationNanos(),
-                            follower.minimumNanos(),
-                            follower.maximumNanos()),
-                    new Counts(follower.successes(), follower.failures()));
-        }
-    }
-
-    record Latency(
-            long currentNanos,
-            double averageNanos,
-            double standardDeviationNanos,
-            long minimumNanos,
-            long maximumNanos) {}
-
-    record Counts(long success, long fail) {}
 
     /** Everything that the transport knows of a peer. */
     public static PeerDocument of(PeerStatus peer, Optional<String> name) {
@@ -65,7 +40,6 @@ public record PeerDocument(
                 peer.received(),
                 peer.impersonated(),
                 peer.lanes(),
-                Follower.of(peer.follower()),
                 peer.link(),
                 peer.snapshots().stream().map(SnapshotDocument::of).toList(),
                 name);

@@ -8,7 +8,6 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
-import dev.rafthttp.PeerStatus.FollowerStatus;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
@@ -72,7 +71,6 @@ class DocumentsTest {
                 Map.of(Lane.MSGAPP, lane),
                 9,
                 10,
-                new FollowerStatus(1, 2.5, 0.5, 1, 4, 5, 6),
                 Optional.of(new LinkStatus(true, 1.25, 60, 10, 2)),
                 Optional.empty(),
                 List.of(
@@ -110,9 +108,6 @@ class DocumentsTest {
                         + "\"time\":\"2026-11-30T20:00:00Z\",\"reason\":\"connection refused\"},"
                         + "\"encoding\":{\"checksums\":true,\"compression\":\"zstd\",\"bytesBefore\":100,"
                         + "\"bytesAfter\":9,\"checksumMismatches\":1}}},"
-                        + "\"follower\":{\"latency\":{\"currentNanos\":1,\"averageNanos\":2.5,"
-                        + "\"standardDeviationNanos\":0.5,\"minimumNanos\":1,\"maximumNanos\":4},"
-                        + "\"counts\":{\"success\":5,\"fail\":6}},"
                         + "\"link\":{\"slow\":true,\"score\":1.25,\"delayNanos\":60,\"usualNanos\":10,\"lostStreams\":2},"
                         + "\"snapshots\":[{\"direction\":\"to\",\"term\":\"2\",\"index\":\"18446744073709551615\","
                         + "\"state\":\"transferring\",\"bytes\":100,\"totalBytes\":400,\"bytesPerSecond\":200,"

@@ -56,7 +56,6 @@ abstract class ObserverFixture {
                 Map.of(),
                 0,
                 0,
-                new PeerStatus.FollowerStatus(0, 0, 0, 0, 0, 0, 0),
                 Optional.empty(),
                 Optional.empty(),
                 List.of());

@@ -7,6 +7,7 @@ import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.SnapshotDocument;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.TransportListener;
@@ -197,27 +198,12 @@ public final class RelayEvents implements Coupling.Listener {
         }
 
         @Override
-        public void snapshotSent(long bytes, long nanos) {
-            ended(new SnapshotEnded(proxied, peer, "to", true, bytes));
-        }
-
-        @Override
-        public void snapshotSendFailed(long bytes) {
-            ended(new SnapshotEnded(proxied, peer, "to", false, bytes));
-        }
-
-        @Override
-        public void snapshotReceived(long bytes, long nanos) {
-            ended(new SnapshotEnded(peer, proxied, "from", true, bytes));
-        }
-
-        @Override
-        public void snapshotReceiveFailed(long bytes) {
-            ended(new SnapshotEnded(peer, proxied, "from", false, bytes));
-        }
-
-        private void ended(SnapshotEnded data) {
-            snapshots.add("snapshot-ended", data);
+        public void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
+            snapshots.add(
+                    "snapshot-ended",
+                    direction == Direction.OUTBOUND
+                            ? new SnapshotEnded(proxied, peer, "to", succeeded, bytes)
+                            : new SnapshotEnded(peer, proxied, "from", succeeded, bytes));
         }
     }
 

@@ -6,6 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
@@ -22,11 +23,11 @@ import java.util.function.Function;
  * are or were configured are counted by direction, and all others together. Any thread.
  */
 public final class Traffic {
-    private static final Comparator<Direction> BY_IDS =
-            Comparator.comparing(Direction::from).thenComparing(Direction::to);
+    private static final Comparator<MemberPair> BY_IDS =
+            Comparator.comparing(MemberPair::from).thenComparing(MemberPair::to);
 
     private final Set<MemberId> known = ConcurrentHashMap.newKeySet();
-    private final Map<Direction, DirectionCounts> directions = new ConcurrentHashMap<>();
+    private final Map<MemberPair, DirectionCounts> directions = new ConcurrentHashMap<>();
     private final DirectionCounts others = new DirectionCounts();
     private final Tap tap;
     private final RaftObserver raft;
@@ -70,13 +71,13 @@ public final class Traffic {
 
     public DirectionCounts of(MemberId from, MemberId to) {
         return isKnown(from) && isKnown(to)
-                ? directions.computeIfAbsent(new Direction(from, to), any -> new DirectionCounts())
+                ? directions.computeIfAbsent(new MemberPair(from, to), any -> new DirectionCounts())
                 : others;
     }
 
     /** All directions in which there was anything, in the order of their IDs. */
-    public Map<Direction, DirectionCounts> directions() {
-        Map<Direction, DirectionCounts> sorted = new TreeMap<>(BY_IDS);
+    public Map<MemberPair, DirectionCounts> directions() {
+        Map<MemberPair, DirectionCounts> sorted = new TreeMap<>(BY_IDS);
         sorted.putAll(directions);
         return sorted;
     }
@@ -99,16 +100,6 @@ public final class Traffic {
     }
 
     private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerListener {
-        /** Reasons to drop a received message before the callback has it, and before it counts as received. */
-        private static final Set<DropReason> BEFORE_THE_CALLBACK = Set.of(
-                DropReason.PROPOSALS_FULL,
-                DropReason.TO_MISMATCH,
-                DropReason.FROM_MISMATCH,
-                DropReason.FROM_REMOVED,
-                DropReason.LOCAL_TYPE,
-                DropReason.WRONG_LANE,
-                DropReason.EMPTY);
-
         @Override
         public void received(Lane lane, MessageType type, int messages, long bytes) {
             in.in(type, messages);
@@ -124,9 +115,10 @@ public final class Traffic {
         }
 
         @Override
-        public void dropped(Lane lane, MessageType type, DropReason reason) {
-            if (BEFORE_THE_CALLBACK.contains(reason)) {
-                in.in(type, 1);
+        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+            if (direction == Direction.INBOUND) {
+                // Only a message that waited when its peer was closed has already been counted as received.
+                in.in(type, reason == DropReason.CLOSED ? 0 : 1);
                 in.dropped(type, reason.label());
             } else {
                 out.dropped(type, reason.label());

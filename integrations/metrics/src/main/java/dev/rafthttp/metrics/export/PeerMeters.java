@@ -147,16 +147,7 @@ final class PeerMeters implements PeerListener {
     }
 
     @Override
-    public void dropped(Lane lane, MessageType type, DropReason reason) {
-        dropped(Direction.OUTBOUND, lane, type, reason);
-    }
-
-    @Override
-    public void droppedReceived(Lane lane, MessageType type, DropReason reason) {
-        dropped(Direction.INBOUND, lane, type, reason);
-    }
-
-    private void dropped(Direction direction, Lane lane, MessageType type, DropReason reason) {
+    public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
         counter(Metric.DROPPED_MESSAGES, local, peer, label(direction), lane.label(), type, reason.label())
                 .increment();
         counter(direction == Direction.OUTBOUND ? Metric.SEND_FAILURES : Metric.RECEIVE_FAILURES, peer)
@@ -204,26 +195,7 @@ final class PeerMeters implements PeerListener {
     }
 
     @Override
-    public void snapshotSent(long bytes, long nanos) {
-        snapshotEnded(Direction.OUTBOUND, true, bytes, nanos);
-    }
-
-    @Override
-    public void snapshotSendFailed(long bytes) {
-        snapshotEnded(Direction.OUTBOUND, false, bytes, 0);
-    }
-
-    @Override
-    public void snapshotReceived(long bytes, long nanos) {
-        snapshotEnded(Direction.INBOUND, true, bytes, nanos);
-    }
-
-    @Override
-    public void snapshotReceiveFailed(long bytes) {
-        snapshotEnded(Direction.INBOUND, false, bytes, 0);
-    }
-
-    private void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
+    public void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {
         boolean sent = direction == Direction.OUTBOUND;
         (sent ? allSentBytes : allReceivedBytes).add(bytes);
         if (succeeded) {

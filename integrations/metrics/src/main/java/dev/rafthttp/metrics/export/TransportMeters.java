@@ -4,6 +4,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.atomic.LongAdder;
@@ -34,7 +35,7 @@ final class TransportMeters implements TransportListener {
     public PeerListener forUnknown(MemberId id) {
         return new PeerListener() {
             @Override
-            public void dropped(Lane lane, MessageType type, DropReason reason) {
+            public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
                 toUnknown.increment();
             }
         };

@@ -6,6 +6,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +21,7 @@ class MicrometerMetricsTest {
     void shouldHaveTheSameValuesAsPrometheusWhenSomethingIsCounted() {
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 100);
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 50);
-        b.dropped(Lane.MESSAGE, MessageType.MsgProp, DropReason.QUEUE_FULL);
+        b.dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.QUEUE_FULL);
         b.roundTrip(Lane.MESSAGE, 3_000_000);
 
         assertThat(registry.get("rafthttp_sent_messages")

@@ -91,9 +91,9 @@ class PrometheusMetricsTest {
     @Test
     void shouldTellDirectionAndReasonWhenMessagesAreDropped() {
         PeerListener b = Statuses.start(ofA, B);
-        b.dropped(Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED);
-        b.droppedReceived(Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED);
-        b.droppedReceived(Lane.MESSAGE, MessageType.MsgProp, DropReason.CLOSED);
+        b.dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
+        b.dropped(Direction.INBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
+        b.dropped(Direction.INBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
         b.inDoubt(Lane.MSGAPP, 5);
 
         assertThat(series("rafthttp_dropped_messages"))
@@ -121,7 +121,7 @@ class PrometheusMetricsTest {
     void shouldHaveOneSeriesForAllMembersThatAreNoPeers() {
         Statuses.start(ofA, B);
         for (long id = 100; id < 200; id++) {
-            ofA.forUnknown(new MemberId(id)).dropped(Lane.MESSAGE, MessageType.MsgVote, DropReason.UNKNOWN_PEER);
+            ofA.forUnknown(new MemberId(id)).dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgVote, DropReason.UNKNOWN_PEER);
         }
 
         assertThat(value("rafthttp_unknown_peer_messages", "local", "a")).isEqualTo(100);
@@ -155,8 +155,8 @@ class PrometheusMetricsTest {
     @Test
     void shouldCountSnapshotsAsEtcdDoesWhenTheyEnd() {
         PeerListener b = Statuses.start(ofA, B, snapshot(true, State.TRANSFERRING, 400, 100));
-        b.snapshotSent(1_000, 200_000_000);
-        b.snapshotSendFailed(500);
+        b.snapshotEnded(Direction.OUTBOUND, true, 1_000, 200_000_000);
+        b.snapshotEnded(Direction.OUTBOUND, false, 500, 0);
 
         assertThat(value("etcd_network_snapshot_send_success", "To", "b")).isEqualTo(1);
         assertThat(value("etcd_network_snapshot_send_failures", "To", "b")).isEqualTo(1);
@@ -211,7 +211,7 @@ class PrometheusMetricsTest {
             Thread thread = new Thread(() -> {
                 for (int message = 0; message < each; message++) {
                     b.sent(Lane.PIPELINE, MessageType.MsgSnap, 1, 3);
-                    b.dropped(Lane.PIPELINE, MessageType.MsgSnap, DropReason.REFUSED);
+                    b.dropped(Direction.OUTBOUND, Lane.PIPELINE, 0, MessageType.MsgSnap, DropReason.REFUSED);
                 }
             });
             thread.start();

@@ -3,4 +3,4 @@ package dev.rafthttp.relay.traffic;
 import dev.rafthttp.MemberId;
 
 /** From one member to another. */
-public record Direction(MemberId from, MemberId to) {}
+public record MemberPair(MemberId from, MemberId to) {}
