@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemotePolicy;
@@ -59,6 +60,7 @@ class UserCodeIT {
     private final ExecutorService usersExecutor = Executors.newCachedThreadPool();
     private final Set<String> locksHeld = ConcurrentHashMap.newKeySet();
     private final Set<Long> received = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean streamClosed = new AtomicBoolean();
     private final AtomicLong indexes = new AtomicLong();
     private final AtomicBoolean armed = new AtomicBoolean();
     private final CompletableFuture<Void> called = new CompletableFuture<>();
@@ -162,7 +164,8 @@ class UserCodeIT {
         start();
         if (event != Event.CONNECT) {
             connect();
-            exchange();
+            // So that messages take the streams, and not the pipeline.
+            until(() -> isAttached(a) && isAttached(b));
         }
 
         armed.set(true);
@@ -180,6 +183,9 @@ class UserCodeIT {
             exchange();
             assertThat(sendSnapshot(a, A, B)).succeedsWithin(LIMIT);
             assertThat(sendSnapshot(b, B, A)).succeedsWithin(LIMIT);
+        }
+        if (call == Call.THROW && event == Event.MESSAGES) {
+            assertThat(streamClosed).isFalse();
         }
         assertThat(locksHeld).isEmpty();
     }
@@ -246,6 +252,9 @@ class UserCodeIT {
     }
 
     private void enter(String method) {
+        if (method.equals("PeerListener.streamClosed") && called.isDone()) {
+            streamClosed.set(true);
+        }
         if (!method.equals(hook)) {
             return;
         }
@@ -282,6 +291,10 @@ class UserCodeIT {
                 a.removePeer(added);
             }
         }
+    }
+
+    private static boolean isAttached(JettyRaftTransport transport) {
+        return transport.status().peers().get(0).lanes().get(Lane.MESSAGE).attached();
     }
 
     private boolean isClosed() {

@@ -61,7 +61,7 @@ final class Inbox {
     /**
      * Takes a message that came on a stream, on the thread that reads it.
      *
-     * @return a stage that is complete when the stream may be read on, and that fails if Raft failed with an Error.
+     * @return a stage that is complete when the stream may be read on, and that fails if Raft failed fatally.
      *     Null if the message has been rejected and counted
      */
     @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
@@ -113,10 +113,10 @@ final class Inbox {
     /**
      * Logs and counts that Raft has failed to take a message.
      *
-     * @throws Error if that was the failure, which must end the stream
+     * @throws Error if the failure is fatal, which must end the stream
      */
     private CompletionStage<Void> failed(Lane lane, MessageType type, Throwable failure) {
-        if (failure instanceof Error error) {
+        if (failure instanceof Error error && FatalErrors.isFatal(error)) {
             FatalErrors.report(error);
             throw error;
         }
