@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.peer;
 
-import static dev.rafthttp.fixture.TestMessages.app;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -265,22 +264,6 @@ class StreamWriterAccountTest {
         bench.fixture.scheduler.advance(Duration.ofMillis(500));
         bench.tick();
         assertThat(sink.writes()).hasSize(before + 1);
-    }
-
-    /** Writes one batch of MsgApp, and completes it after some time. */
-    private void writeFor(Duration time, int messages) {
-        if (messages == 1) {
-            bench.offer(app(1));
-        } else {
-            bench.offer(heartbeat(1));
-            for (int i = 1; i <= messages; i++) {
-                bench.offer(app(i));
-            }
-            bench.succeed(sink);
-        }
-        bench.fixture.scheduler.advance(time);
-        bench.succeed(sink);
-        bench.rest();
     }
 
     private void assertAccount(long sent, long delivered, long inDoubt) {
