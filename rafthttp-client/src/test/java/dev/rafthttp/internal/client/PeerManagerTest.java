@@ -315,11 +315,8 @@ class PeerManagerTest {
 
     @Test
     void shouldNotAskThePolicyWhenWhoIntroducesItselfIsKnownOrNamesNoUrls() {
-        configure(config().remotes(
-                        (id, urls) -> {
-                            throw new AssertionError("asked about " + id + " at " + urls);
-                        },
-                        16));
+        List<MemberId> asked = new CopyOnWriteArrayList<>();
+        configure(config().remotes((id, urls) -> asked.add(id), 16));
         manager.addPeer(REMOTE, List.of(NOWHERE));
 
         manager.registry().introduced(REMOTE, "http://10.0.0.2:2380");
@@ -329,6 +326,7 @@ class PeerManagerTest {
             manager.registry().introduced(OTHER, urls);
         }
 
+        assertThat(asked).isEmpty();
         assertThat(manager.status().peers()).hasSize(1);
     }
 

@@ -30,6 +30,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -240,8 +241,8 @@ class PullStreamTest {
     }
 
     @Test
-    void shouldDialAgainWhenRaftFailsWithAnError() throws IOException {
-        failWithAnErrorAtCommit1();
+    void shouldDialAgainWhenRaftFailsWithAFatalError() throws IOException {
+        List<Throwable> uncaught = failWithAFatalErrorAtCommit1();
         start(pullConfig());
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         await("the response's headers to be read")
@@ -251,11 +252,12 @@ class PullStreamTest {
         peer.awaitResponse(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 2)));
 
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 2))));
+        assertThat(uncaught).hasAtLeastOneElementOfType(InternalError.class);
     }
 
     @Test
-    void shouldDialAgainWhenRaftFailsWithAnErrorOnWhatComesWithTheResponseHeaders() throws IOException {
-        failWithAnErrorAtCommit1();
+    void shouldDialAgainWhenRaftFailsWithAFatalErrorOnWhatComesWithTheResponseHeaders() throws IOException {
+        List<Throwable> uncaught = failWithAFatalErrorAtCommit1();
         peer.on(PULL_MESSAGE, (headers, in, out) -> {
             peer.writeStreams(LOCAL.toString());
             ScriptedResponse response = new ScriptedResponse(in, out);
@@ -267,14 +269,20 @@ class PullStreamTest {
         peer.awaitResponse(Lane.MESSAGE).send(frames(Lane.MESSAGE, messageOf(Lane.MESSAGE, 2)));
 
         await().until(() -> raft.processed().equals(List.of(messageOf(Lane.MESSAGE, 2))));
+        assertThat(uncaught).hasAtLeastOneElementOfType(InternalError.class);
     }
 
-    private void failWithAnErrorAtCommit1() {
+    /** Returns what reaches the uncaught exception handler. */
+    private List<Throwable> failWithAFatalErrorAtCommit1() {
+        List<Throwable> uncaught = new CopyOnWriteArrayList<>();
         raft.onProcess(message -> {
             if (message.getCommit() == 1) {
-                throw new StackOverflowError("Raft recurses");
+                // The transport reports the error to this handler. Awaitility's would fail the test.
+                Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> uncaught.add(error));
+                throw new InternalError("of this test");
             }
         });
+        return uncaught;
     }
 
     @Test

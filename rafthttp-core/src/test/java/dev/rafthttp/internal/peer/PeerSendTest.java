@@ -263,7 +263,7 @@ class PeerSendTest {
         bench.poster.outcome(0).failed(new IOException());
         bench.settle();
         assertThat(bench.status(Lane.PIPELINE).lastFailure().orElseThrow().reason())
-                .isEqualTo("java.io.IOException");
+                .startsWith("unexpected IOException at ");
     }
 
     // reportUnreachable: once per outage, and again for lost messages, at most once per second.

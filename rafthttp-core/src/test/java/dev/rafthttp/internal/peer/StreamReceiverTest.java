@@ -90,11 +90,11 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldEndTheStreamWhenRaftFailsByAnErrorToTakeTheMessageThatItHeld() {
+    void shouldEndTheStreamWhenRaftFailsByAFatalErrorToTakeTheMessageThatItHeld() {
         holdRaftOn("MsgHeartbeat 1");
         TestReader reader = new TestReader(bench, StreamType.MESSAGE);
         reader.read(frames(heartbeat(1), heartbeat(2)));
-        AssertionError broken = new AssertionError("broken Raft");
+        Error broken = new InternalError("broken Raft");
 
         bench.raft.backpressure().fail(broken);
 
@@ -211,10 +211,10 @@ class StreamReceiverTest {
     }
 
     @Test
-    void shouldGiveUpTheLaneWhenRaftThrowsAnError() {
+    void shouldGiveUpTheLaneWhenRaftThrowsAFatalError() {
         bench.raft.onProcess(message -> {
             if (message.getCommit() == 1) {
-                throw new AssertionError("broken Raft");
+                throw new InternalError("broken Raft");
             }
         });
         StreamReceiver older = bench.accept(StreamType.MESSAGE);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -107,11 +108,10 @@ class ErrorsTest {
         assertWorks();
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void shouldCloseAStreamWhenRaftThrowsAnError(Failure failure) throws Exception {
+    @Test
+    void shouldCloseAStreamWhenRaftThrowsAFatalError() throws Exception {
         member.raft = message -> {
-            throw failure.get();
+            throw Failure.MEMORY.get();
         };
         try (ScriptedPeer peer = ScriptedPeer.onStream(member, StreamType.MESSAGE)) {
             peer.sendChunk(new Frames(StreamType.MESSAGE).of(Frames.message(MessageType.MsgVote, 7)));
