@@ -117,6 +117,9 @@ type Client[M any] struct {
 	events   events
 	peers    peers
 	uploads  uploads
+	groups   dispatcher
+	// When received messages were last logged as dropped. Only for receive.
+	warned time.Time
 }
 
 // Start begins to send and to receive, now or as soon as there is a sidecar. It fails only if the URL is of another form.

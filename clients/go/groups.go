@@ -26,8 +26,9 @@ type Envelope[M any] struct {
 
 // Groups is a node with replicas of many Raft groups. All reports come from one goroutine. They may block.
 type Groups[M any] interface {
-	// Step takes a message of any group, also of one that the node has never heard of. All messages come from one goroutine, so
-	// while Step blocks, all groups wait. Put the message into a queue of its group, and drop it if that is full.
+	// Step takes a message of any group, also of one that the node has never heard of. It is called concurrently, and may
+	// block until its context ends: then only that group's later messages from that member wait, and proposals apart from the
+	// others. When 64 MiB wait in all, the longest backlogs lose messages.
 	Step(context.Context, Envelope[M]) error
 	// ReportUnreachable says, once for all groups, that messages to a member were probably lost.
 	ReportUnreachable(member uint64)

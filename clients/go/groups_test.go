@@ -13,7 +13,10 @@ import (
 // A groupNotebook is a node with groups that writes down what it is told.
 type groupNotebook struct{ notebook }
 
-func (n *groupNotebook) Step(_ context.Context, e Envelope[letter]) error {
+func (n *groupNotebook) Step(ctx context.Context, e Envelope[letter]) error {
+	if e.Message.text == "stall" {
+		<-ctx.Done()
+	}
 	n.notes <- fmt.Sprint(e.Message.text, " in ", e.Group, " from ", e.Member)
 	return nil
 }
@@ -80,14 +83,14 @@ func TestTheSnapshotsOfTwoGroupsToOneMemberEndApart(t *testing.T) {
 func TestARoundOfHeartbeatsPassesAGroupThatFloods(t *testing.T) {
 	q := newQueue()
 	large := frame{address: address{member: 11, group: 1}, message: make([]byte, 1<<20)}
-	for q.add(large) {
+	for q.add(large) == nil {
 	}
 	if q.bytes > maxQueuedBytes/2+large.weight() {
 		t.Fatalf("one group has queued %d bytes", q.bytes)
 	}
 	var round strings.Builder
 	for group := uint64(2); group < 10_002; group++ {
-		if !q.add(frame{address: address{member: 11, group: group}, message: []byte{'m', 3}}) {
+		if q.add(frame{address: address{member: 11, group: group}, message: []byte{'m', 3}}) != nil {
 			t.Fatalf("group %d is refused", group)
 		}
 		round.WriteString(enveloped(group, 11, letter{'m', 3, ""}))
@@ -99,5 +102,51 @@ func TestARoundOfHeartbeatsPassesAGroupThatFloods(t *testing.T) {
 	}
 	if written.String() != round.String() {
 		t.Fatal("the round is not what is written first")
+	}
+}
+
+func TestAGroupThatBlocksDelaysNoOther(t *testing.T) {
+	sidecar := newFakeSidecar(t)
+	_, node := startGroups(t, sidecar)
+	sidecar.messages <- enveloped(7, 12, letter{'m', 1, "stall"}) + enveloped(7, 12, letter{'m', 1, "behind"}) +
+		enveloped(8, 12, letter{'m', 1, "first"}) + enveloped(8, 12, letter{'m', 1, "second"})
+	node.expect(t, "first in 8 from 12")
+	node.expect(t, "second in 8 from 12")
+}
+
+func TestStalledGroupsMakeSpaceForTheLargeEntriesOfAnother(t *testing.T) {
+	var d dispatcher
+	var goroutines []func()
+	later := func(goroutine func()) { goroutines = append(goroutines, goroutine) }
+	dropped, stepped := 0, 0
+	for i := range uint64(100_000) {
+		dropped += d.dispatch(sequence{group: 1 + i%5000}, arrival{func() {}, 1000}, later)
+	}
+	for range 4 {
+		d.dispatch(sequence{group: 9999}, arrival{func() { stepped++ }, 4 << 20}, later)
+	}
+	if dropped == 0 || d.bytes > maxQueuedBytes {
+		t.Fatalf("%d messages are dropped, and %d bytes wait", dropped, d.bytes)
+	}
+	for _, goroutine := range goroutines {
+		goroutine()
+	}
+	if stepped != 4 || d.bytes != 0 || len(d.backlogs) != 0 {
+		t.Fatalf("%d of 4 are stepped; %d bytes in %d backlogs are left", stepped, d.bytes, len(d.backlogs))
+	}
+}
+
+func TestFloodingGroupsMakeSpaceForTheLargeEntriesOfAnother(t *testing.T) {
+	q := newQueue()
+	small, large := make([]byte, 1000), make([]byte, 1<<20)
+	var dropped []frame
+	for i := range uint64(200_000) {
+		dropped = append(dropped, q.add(frame{address: address{member: 11, group: 1 + i%5000}, message: small})...)
+		if i%50_000 == 49_999 {
+			dropped = append(dropped, q.add(frame{address: address{member: 11, group: 9999}, message: large})...)
+		}
+	}
+	if len(dropped) == 0 || len(q.flows[9999].messages) != 4 || q.bytes > maxQueuedBytes {
+		t.Fatalf("%d are dropped; %d of 4 large entries and %d bytes wait", len(dropped), len(q.flows[9999].messages), q.bytes)
 	}
 }

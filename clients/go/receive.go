@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
+	"time"
 )
 
 const (
@@ -17,6 +18,7 @@ const (
 	maxMessageBytes = 512 << 20
 	// A larger buffer is not kept for the next message.
 	maxKeptBytes = 1 << 20
+	warnInterval = 5 * time.Second
 )
 
 // receive is one GET of all messages, until the sidecar ends it.
@@ -59,7 +61,25 @@ func (c *Client[M]) receive(ctx context.Context, connected func()) error {
 		if envelope.Message, err = c.codec.Unmarshal(buffer[:size]); err != nil {
 			return fmt.Errorf("the sidecar sent what is no message: %w", err)
 		}
+		c.step(ctx, envelope, int(size))
+	}
+}
+
+// step waits for the node, unless the message belongs to a group. Those outlive the request that brought them.
+func (c *Client[M]) step(ctx context.Context, envelope Envelope[M], bytes int) {
+	if envelope.Group == 0 {
 		logRefusal(ctx, c.log, c.node.Step(ctx, envelope))
+		return
+	}
+	step := func() {
+		if c.context.Err() == nil {
+			logRefusal(c.context, c.log, c.node.Step(c.context, envelope))
+		}
+	}
+	s := sequence{envelope.Member, envelope.Group, c.codec.Describe(envelope.Message).IsProposal}
+	if dropped := c.groups.dispatch(s, arrival{step, bytes}, c.run); dropped > 0 && time.Since(c.warned) > warnInterval {
+		c.warned = time.Now()
+		c.log.Warn("dropping received messages: groups do not take them as fast as they arrive", "limit", maxQueuedBytes)
 	}
 }
 

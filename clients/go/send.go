@@ -2,11 +2,11 @@ package sidecar
 
 import (
 	"context"
-
 	"errors"
 	"io"
+	"maps"
 	"net/http"
-
+	"slices"
 	"sync"
 )
 
@@ -62,7 +62,7 @@ func (c *Client[M]) send(ctx context.Context, connected func()) error {
 		// What was written may have been in a buffer when the connection broke.
 		queue.close()
 		for _, flow := range queue.turns {
-			for _, frame := range flow.frames {
+			for _, frame := range flow.messages {
 				c.lost(frame, true)
 			}
 		}
@@ -98,8 +98,8 @@ type queue struct {
 
 // A flow has the messages of one group.
 type flow struct {
-	frames         []frame
-	bytes, deficit int
+	backlog[frame]
+	deficit int
 }
 
 func newQueue() *queue {
@@ -114,7 +114,7 @@ func closedQueue() *queue {
 	return q
 }
 
-// offer adds the frames for which there is capacity, and returns the others.
+// offer adds the frames, and returns those that it drops, which may have been added earlier.
 func (q *queue) offer(frames []frame) (refused []frame, isClosed bool) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
@@ -122,33 +122,57 @@ func (q *queue) offer(frames []frame) (refused []frame, isClosed bool) {
 		return frames, true
 	}
 	for _, frame := range frames {
-		if !q.add(frame) {
-			refused = append(refused, frame)
-		}
+		refused = append(refused, q.add(frame)...)
 	}
 	q.isFilled.Signal()
 	return refused, false
 }
 
-// add accepts a large frame if no other waits. A group may queue as many bytes as stay free, so a flood leaves half to the others.
-func (q *queue) add(frame frame) bool {
-	own := q.flows[frame.group]
+// add returns the frames that it drops. It accepts a frame of any size if no other waits. A group may fill half of the queue,
+// and displaces the longest backlogs of other groups if the queue is full.
+func (q *queue) add(next frame) (dropped []frame) {
+	own := q.flows[next.group]
 	if own == nil {
 		own = &flow{deficit: quantumBytes}
 	}
-	free := maxQueuedBytes - q.bytes - frame.weight()
-	isFull := len(own.frames) >= maxQueued || free < 0 || frame.group != 0 && own.bytes > free
-	if isFull && len(q.turns) > 0 {
-		return false
+	excess := q.bytes + next.weight() - maxQueuedBytes
+	fits := len(own.messages) < maxQueued && excess <= 0
+	if next.group != 0 {
+		fits = own.hasSpace(next) && next.weight() <= maxQueuedBytes/2
 	}
-	if len(own.frames) == 0 {
-		q.flows[frame.group] = own
+	if !fits && len(q.turns) > 0 {
+		return []frame{next}
+	}
+	if excess > 0 && len(q.turns) > 0 {
+		dropped = q.shed(excess + shedBytes)
+		if q.bytes+next.weight() > maxQueuedBytes {
+			return append(dropped, next)
+		}
+	}
+	if len(own.messages) == 0 {
+		q.flows[next.group] = own
 		q.turns = append(q.turns, own)
 	}
-	own.frames = append(own.frames, frame)
-	own.bytes += frame.weight()
-	q.bytes += frame.weight()
-	return true
+	own.push(next)
+	q.bytes += next.weight()
+	return dropped
+}
+
+// shed drops frames of groups, to free the given bytes.
+func (q *queue) shed(bytes int) []frame {
+	var backlogs []*backlog[frame]
+	for _, flow := range q.turns {
+		if flow.messages[0].group != 0 {
+			backlogs = append(backlogs, &flow.backlog)
+		}
+	}
+	dropped := shed(backlogs, bytes)
+	for _, frame := range dropped {
+		q.bytes -= frame.weight()
+	}
+	q.turns = slices.DeleteFunc(q.turns, func(f *flow) bool { return len(f.messages) == 0 })
+	maps.DeleteFunc(q.flows, func(_ uint64, f *flow) bool { return len(f.messages) == 0 })
+	return dropped
 }
 
 func (f frame) weight() int {
@@ -157,17 +181,15 @@ func (f frame) weight() int {
 
 // next removes the frame whose turn it is. There must be one.
 func (q *queue) next() frame {
-	for q.turns[0].frames[0].weight() > q.turns[0].deficit {
+	for q.turns[0].messages[0].weight() > q.turns[0].deficit {
 		q.turns[0].deficit += quantumBytes
 		q.turns = append(q.turns[1:], q.turns[0])
 	}
 	own := q.turns[0]
-	first := own.frames[0]
-	own.frames[0], own.frames = frame{}, own.frames[1:]
+	first := own.pop()
 	own.deficit -= first.weight()
-	own.bytes -= first.weight()
 	q.bytes -= first.weight()
-	if len(own.frames) == 0 {
+	if len(own.messages) == 0 {
 		delete(q.flows, first.group)
 		q.turns = q.turns[1:]
 	}

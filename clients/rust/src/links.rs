@@ -143,7 +143,7 @@ impl Links {
                     continue;
                 }
             }
-            if let Err(letter) = queue.offer(letter) {
+            for letter in queue.offer(letter) {
                 self.inbox.lost(&letter, !queue.is_open());
             }
         }

@@ -1,5 +1,6 @@
 //! What waits for the sidecar, as the body of one long request.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::convert::Infallible;
 use std::mem;
@@ -22,6 +23,8 @@ pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
 /// What a message counts beside its size, so that many small ones are bounded too.
 pub(crate) const MESSAGE_BYTES: usize = 256;
+/// A full queue frees this much beyond what it needs, so that it does not sort its backlogs for every message.
+const SHED_BYTES: usize = MAX_BYTES / 16;
 /// What a group may write in one turn.
 const QUANTUM_BYTES: usize = 16 << 10;
 /// Stands where a frame's length would, if a group and a member come before that length.
@@ -79,11 +82,46 @@ struct Flow {
 }
 
 impl Waiting {
-    /// A large letter fits if no other waits. A group may queue as many bytes as stay free, so a flood leaves half to the others.
-    fn has_capacity(&self, letter: &Letter) -> bool {
+    /// Returns the letters that it drops. A letter of any size fits if no other waits. A group may fill half of the queue, and
+    /// displaces the longest backlogs of other groups if the queue is full.
+    fn add(&mut self, letter: Letter) -> Vec<Letter> {
         let (letters, bytes) = self.flows.get(&letter.to.group).map_or((0, 0), |own| (own.letters.len(), own.bytes));
-        let reserved = if letter.to.group == 0 { 0 } else { bytes };
-        self.turns.is_empty() || letters < MAX_MESSAGES && self.bytes + letter.weight() + reserved <= MAX_BYTES
+        let has_share = letters < MAX_MESSAGES && (letter.to.group == 0 || bytes + letter.weight() <= MAX_BYTES / 2);
+        let is_alone = self.turns.is_empty();
+        let mut dropped = Vec::new();
+        if has_share && letter.to.group != 0 && self.bytes + letter.weight() > MAX_BYTES {
+            dropped = self.shed_to(MAX_BYTES - letter.weight() - SHED_BYTES);
+        }
+        if is_alone || has_share && self.bytes + letter.weight() <= MAX_BYTES {
+            self.push(letter);
+        } else {
+            dropped.push(letter);
+        }
+        dropped
+    }
+
+    /// Drops the newer half of the longest backlogs that have at least half the average size. So a healthy group loses neither
+    /// a few large entries nor a burst of small ones.
+    fn shed_to(&mut self, bytes: usize) -> Vec<Letter> {
+        let mut dropped = Vec::new();
+        while self.bytes > bytes {
+            let mut groups: Vec<u64> = self.turns.iter().copied().filter(|&group| group != 0).collect();
+            let total: usize = groups.iter().map(|group| self.flows[group].bytes).sum();
+            let Some(average) = total.checked_div(groups.len()) else { break };
+            groups.retain(|group| self.flows[group].bytes >= average / 2);
+            groups.sort_by_key(|group| Reverse(self.flows[group].letters.len()));
+            for group in groups {
+                let Some(own) = self.flows.get_mut(&group).filter(|_| self.bytes > bytes) else { break };
+                for letter in own.letters.split_off(own.letters.len() / 2) {
+                    own.bytes -= letter.weight();
+                    self.bytes -= letter.weight();
+                    dropped.push(letter);
+                }
+            }
+            self.flows.retain(|_, own| !own.letters.is_empty());
+            self.turns.retain(|group| self.flows.contains_key(group));
+        }
+        dropped
     }
 
     fn push(&mut self, letter: Letter) {
@@ -125,19 +163,19 @@ impl Queue {
         self.0.lock().unwrap().is_open
     }
 
-    /// Returns the letter if the queue is full or closed.
-    pub fn offer(&self, letter: Letter) -> Result<(), Letter> {
+    /// Returns the letters that are dropped because the queue is full or closed. They may have been offered earlier.
+    pub fn offer(&self, letter: Letter) -> Vec<Letter> {
         let mut waiting = self.0.lock().unwrap();
-        if !waiting.is_open || !waiting.has_capacity(&letter) {
-            return Err(letter);
+        if !waiting.is_open {
+            return vec![letter];
         }
-        waiting.push(letter);
+        let dropped = waiting.add(letter);
         let reader = waiting.reader.take();
         drop(waiting);
         if let Some(reader) = reader {
             reader.wake();
         }
-        Ok(())
+        dropped
     }
 }
 
@@ -212,5 +250,32 @@ mod tests {
         for group in (2..10_002).chain([1]) {
             assert_eq!(waiting.pop().unwrap().to.group, group);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn letter(group: u64, bytes: usize) -> Letter {
+        Letter { to: Address::new(11, group, 3), is_snapshot: false, message: vec![0; bytes] }
+    }
+
+    #[test]
+    fn flooding_groups_make_space_for_the_large_entries_of_another() {
+        let mut waiting = Waiting::default();
+        let mut dropped = 0;
+        for i in 0..120_000 {
+            dropped += waiting.add(letter(1 + i % 5000, 1000)).len();
+            if i % 30_000 == 29_999 {
+                dropped += waiting.add(letter(9999, 1 << 20)).len();
+            }
+            assert!(waiting.bytes <= MAX_BYTES);
+        }
+
+        let left: Vec<u64> = std::iter::from_fn(|| waiting.pop()).map(|letter| letter.to.group).collect();
+        assert_eq!(left.iter().filter(|&&group| group == 9999).count(), 4);
+        assert!(dropped > 0);
+        assert_eq!((left.len() + dropped, waiting.bytes), (120_004, 0));
     }
 }
