@@ -73,9 +73,6 @@ final class StreamDialer {
 
     private static final long MAX_TRIAL_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(4);
 
-    /** No proxy ends requests sooner. */
-    private static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     /** With these a proxy says that the peer is down. */
     private static final Set<Integer> GATEWAY_ERRORS = Set.of(502, 503, 504);
 
@@ -88,6 +85,7 @@ final class StreamDialer {
     private final StreamType type;
     private final boolean byItself;
     private final Backoff backoff;
+    private final ProxiedStreamAge proxiedAge;
     private final LogLimiter notRenewedLog;
     private final Set<String> loggedRefusals = new HashSet<>();
 
@@ -109,10 +107,6 @@ final class StreamDialer {
 
     private long nextTrialNanos;
     private long trialPauseNanos = FIRST_TRIAL_PAUSE_NANOS;
-    private long maxAgeNanos;
-
-    /** The age at which the last stream through a proxy was lost. */
-    private long lostAgeNanos;
 
     /**
      * How long the next dial may take, in dial timeouts. It doubles when a dial has used up its time. A busy peer accepts late; if
@@ -145,7 +139,7 @@ final class StreamDialer {
                 ? new Backoff(config.timers().redial().min().toNanos(), config.timers().redial().max().toNanos(), environment.random())
                 : new Backoff(pull, pull, environment.random());
         this.nextTrialNanos = environment.scheduler().nanoTime();
-        this.maxAgeNanos = config.timers().proxiedStreamAge().toNanos();
+        this.proxiedAge = new ProxiedStreamAge(config.timers().proxiedStreamAge().toNanos());
         this.notRenewedLog = new LogLimiter(environment.scheduler()::nanoTime);
     }
 
@@ -319,6 +313,7 @@ final class StreamDialer {
         attempt.openedNanos = environment.scheduler().nanoTime();
         prefersBatches = attempt.isBatched;
         if (attempt.isProxied()) {
+            long maxAgeNanos = proxiedAge.maxNanos(attempt.openedNanos);
             // Not both lanes at the same moment.
             attempt.later(maxAgeNanos - environment.random().nextLong(maxAgeNanos / 5 + 1), attempt::finish);
         }
@@ -374,24 +369,24 @@ final class StreamDialer {
                         : "buffers a stream, or does not respond before the end of its request. nginx needs: proxy_http_version 1.1; proxy_request_buffering off; client_max_body_size 0. Apache httpd cannot pass a stream");
     }
 
-    /** Two streams that are lost at the same age show the limit of a proxy. */
-    private void learnMaxAge(Attempt lost) {
-        long age = environment.scheduler().nanoTime() - lost.openedNanos;
-        if (age > MIN_AGE_NANOS && Math.abs(age - lostAgeNanos) < age / 10) {
-            maxAgeNanos = Math.min(maxAgeNanos, age / 4 * 3);
+    private void learnMaxAge(Attempt ended) {
+        long now = environment.scheduler().nanoTime();
+        long age = now - ended.openedNanos;
+        if (ended.isFinished) {
+            proxiedAge.renewed(age);
+        } else if (proxiedAge.lost(age, now)) {
             LOG.info(
-                    "a proxy ends the {} stream to peer {} after {} ms; it is renewed earlier from now on",
+                    "a proxy seems to end the {} stream to peer {} after {} ms; renewing it earlier",
                     type.label(),
                     peer.id(),
                     TimeUnit.NANOSECONDS.toMillis(age));
         }
-        lostAgeNanos = age;
     }
 
     // Ends.
 
     private void onLost(Attempt attempt) {
-        if (attempt.isProxied() && !attempt.isFinished) {
+        if (attempt.isProxied()) {
             learnMaxAge(attempt);
         }
         loggedRefusals.clear();

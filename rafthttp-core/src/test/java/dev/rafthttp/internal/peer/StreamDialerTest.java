@@ -12,6 +12,7 @@ import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.RefusalResponse;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -284,6 +285,43 @@ class StreamDialerTest {
         bench.pass(9900);
 
         assertThat(third.isFinished).isEqualTo(isRenewed);
+    }
+
+    /** Runs streams through a proxy that ends them at an age, and returns the ages at which they end. */
+    private List<Long> agesBehindProxy(long limitMillis, Duration time) {
+        List<Long> ages = new ArrayList<>();
+        for (long passed = 0; passed < time.toMillis(); passed += ages.get(ages.size() - 1)) {
+            Dial stream = accept(true);
+            long age = 0;
+            for (; !stream.isFinished && age < limitMillis; age += 100) {
+                bench.pass(100);
+            }
+            ages.add(age);
+            if (!stream.isFinished) {
+                stream.listener.lost();
+                awaitRedial();
+            } else if (stream.equals(last())) {
+                awaitRedial();
+            }
+        }
+        return ages;
+    }
+
+    @Test
+    void shouldReturnToTheConfiguredAgeWhenTwoLossesWereChance() {
+        assertThat(agesBehindProxy(2_000, Duration.ofSeconds(4))).containsExactly(2_000L, 2_000L);
+
+        List<Long> ages = agesBehindProxy(Long.MAX_VALUE, Duration.ofMinutes(7));
+
+        assertThat(ages.get(0)).isLessThan(2_000);
+        assertThat(ages.subList(ages.size() - 3, ages.size())).allMatch(age -> age >= 19_000);
+    }
+
+    @Test
+    void shouldLoseStreamsEverMoreRarelyWhenTheLimitOfAProxyStays() {
+        List<Long> ages = agesBehindProxy(10_000, Duration.ofMinutes(30));
+
+        assertThat(ages).filteredOn(age -> age == 10_000).hasSize(4);
     }
 
     @Test
