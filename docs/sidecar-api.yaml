@@ -1563,6 +1563,13 @@ components:
         impersonated:
           description: The requests in this peer's name that were refused, because they came with no certificate of it.
           $ref: "#/components/schemas/Count"
+        maxMessageBytes:
+          description: The largest message that each end accepts. Absent unless the peer has stated its limit.
+          type: object
+          required: [local, peer]
+          properties:
+            local: {$ref: "#/components/schemas/Count"}
+            peer: {$ref: "#/components/schemas/Count"}
         lanes:
           type: object
           required: [msgapp, message, pipeline]

@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param link how long messages to it take; empty before enough has been measured
  * @param probe the result of the last probe; empty before the first
  * @param snapshots those with data that are being sent to it or received from it, the oldest first
+ * @param maxMessageBytes the largest messages that the two members accept; empty unless the peer has stated its limit
  */
 public record PeerStatus(
         MemberId id,
@@ -35,7 +36,17 @@ public record PeerStatus(
         long impersonated,
         Optional<LinkStatus> link,
         Optional<ProbeStatus> probe,
-        List<SnapshotProgress> snapshots) {
+        List<SnapshotProgress> snapshots,
+        Optional<MessageLimits> maxMessageBytes) {
+
+    /**
+     * The largest message that each end accepts on a stream, in bytes: its setting, or less if its receive budget cannot
+     * hold that much. The sender drops a larger one as {@link DropReason#TOO_LARGE}.
+     *
+     * @param local the limit of this member
+     * @param peer the limit that the peer stated when a stream to it last opened
+     */
+    public record MessageLimits(int local, int peer) {}
 
     /**
      * The status of a lane, with counts of its messages. {@code sent} is the sum of {@code delivered}, {@code inDoubt},

@@ -10,6 +10,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.PeerStatus.MessageLimits;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
@@ -272,6 +273,34 @@ class GroupsIT {
 
         assertThat(lane(Lane.MSGAPP).inDoubt()).isZero();
         awaitInEach(1, 1, 5);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = HttpProxy.Chunked.class,
+            names = {"PASSED", "REFUSED"})
+    void shouldDropAtTheSenderWhatIsAboveTheLimitOfTheReceiver(HttpProxy.Chunked chunked) throws IOException {
+        sender = start(A, a, UnaryOperator.identity());
+        receiver = start(B, b, options -> options.maxMessageBytes(1 << 19));
+        proxy = new HttpProxy(receiver.urls().get(0), chunked);
+        open.add(proxy);
+        receiver.addPeer(A, sender.urls());
+        sender.addPeer(B, List.of(proxy.url()));
+        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).attached());
+
+        for (int round = 0; round < 3; round++) {
+            sendRound(1, 1, app(round, MIB));
+            sendRound(2, 20, app(round, ByteString.EMPTY));
+        }
+
+        awaitInEach(2, 20, 3);
+        await().atMost(LIMIT).untilAsserted(() -> {
+            assertThat(a.drops).containsExactly("1 too_large");
+            assertThat(lane(Lane.MSGAPP).dropped()).isEqualTo(Map.of(DropReason.TOO_LARGE, 3L));
+            assertThat(lane(Lane.MSGAPP).delivered()).isEqualTo(3 * 19);
+        });
+        assertThat(sender.status().peers().get(0).maxMessageBytes().map(MessageLimits::peer))
+                .contains(1 << 19);
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.PeerStatus.MessageLimits;
 import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
@@ -805,7 +806,15 @@ public final class Peer {
                 stats.impersonations(),
                 stats.link(),
                 stats.probe(),
-                stats.snapshots());
+                stats.snapshots(),
+                messageLimits());
+    }
+
+    private Optional<MessageLimits> messageLimits() {
+        int stated = peerLimits.maxMessageBytes();
+        return stated == StreamLimits.UNSTATED.maxMessageBytes()
+                ? Optional.empty()
+                : Optional.of(new MessageLimits(ownLimits.maxMessageBytes(), stated));
     }
 
     @Override

@@ -43,6 +43,7 @@ public final class Diagnosis {
         LAG(false),
         STREAM_DETACHED(false),
         SLOW_LINK(false),
+        LIMITS_DIFFER(false),
         NO_NODE(false),
         LEADER_SILENT(false);
 
@@ -152,6 +153,13 @@ public final class Diagnosis {
         } else if (peer.link().filter(LinkStatus::slow).isPresent()) {
             add(Kind.SLOW_LINK, "The link " + link + " is slow");
         }
+        // The defaults follow the heap, which is rarely the same to the byte.
+        peer.maxMessageBytes()
+                .filter(limits -> Math.abs(limits.local() - limits.peer()) > limits.local() / 10)
+                .ifPresent(limits -> add(
+                        Kind.LIMITS_DIFFER,
+                        name(from) + " accepts messages of up to " + limits.local() + " bytes, and " + name(peer.id())
+                                + " of up to " + limits.peer() + ": set the same --max-message-bytes on both"));
     }
 
     private void add(Kind kind, String message) {

@@ -6,6 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
+import dev.rafthttp.PeerStatus.MessageLimits;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
@@ -28,6 +29,7 @@ public record PeerDocument(
         Map<Lane, LaneStatus> lanes,
         Optional<LinkStatus> link,
         List<SnapshotDocument> snapshots,
+        Optional<MessageLimits> maxMessageBytes,
         Optional<String> name) {
 
     /** Everything that the transport knows of a peer. */
@@ -42,6 +44,7 @@ public record PeerDocument(
                 peer.lanes(),
                 peer.link(),
                 peer.snapshots().stream().map(SnapshotDocument::of).toList(),
+                peer.maxMessageBytes(),
                 name);
     }
 }

@@ -95,7 +95,8 @@ class DocumentsTest {
                                 OptionalLong.empty(),
                                 0,
                                 Map.of(),
-                                Optional.empty())));
+                                Optional.empty())),
+                Optional.empty());
 
         assertThat(line(PeerDocument.of(peer, Optional.of("bert"))))
                 .isEqualTo("{\"id\":\"b\",\"urls\":[\"http://10.0.0.2:2380\"],\"dialect\":\"etcd\","

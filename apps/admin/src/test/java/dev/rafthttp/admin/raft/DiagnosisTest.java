@@ -4,10 +4,16 @@ import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -55,6 +61,25 @@ class DiagnosisTest extends ObserverFixture {
         commit(0, A, 2, 10, B);
 
         assertThat(problems()).containsExactly("c does not respond", "c is behind by 5 entries, 6.0 s");
+    }
+
+    @Test
+    void shouldNameMembersWhoseLimitsDifferByMoreThanTheirHeapsUsuallyDo() {
+        commit(0, A, 2, 5, B, C);
+        PeerStatus.LaneStatus lane = new PeerStatus.LaneStatus(
+                true, false, 0, 0, 0, 0, 0, 0, Map.of(), 0, 0, Optional.empty(), PeerStatus.Encoding.NONE);
+        Map<Lane, PeerStatus.LaneStatus> lanes = Map.of(Lane.MSGAPP, lane, Lane.MESSAGE, lane);
+        List<PeerStatus> peers = List.of(
+                status(B, lanes, Optional.of(new PeerStatus.MessageLimits(1000, 500))),
+                status(C, lanes, Optional.of(new PeerStatus.MessageLimits(1000, 990))));
+
+        assertThat(diagnosis.problems(
+                        observer.status(), List.of(new TransportStatus(A, new ClusterId(1), peers, Optional.empty()))))
+                .containsExactly(new Problem(
+                        "limits_differ",
+                        "warning",
+                        "a accepts messages of up to 1000 bytes, and b of up to 500: set the same --max-message-bytes"
+                                + " on both"));
     }
 
     @Test

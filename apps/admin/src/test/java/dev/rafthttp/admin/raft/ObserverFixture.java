@@ -4,6 +4,7 @@ import static dev.rafthttp.raftpb.MessageType.MsgApp;
 import static dev.rafthttp.raftpb.MessageType.MsgAppResp;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.raftpb.Message;
@@ -46,6 +47,11 @@ abstract class ObserverFixture {
     }
 
     static PeerStatus status(MemberId peer) {
+        return status(peer, Map.of(), Optional.empty());
+    }
+
+    static PeerStatus status(
+            MemberId peer, Map<Lane, PeerStatus.LaneStatus> lanes, Optional<PeerStatus.MessageLimits> limits) {
         return new PeerStatus(
                 peer,
                 List.of(),
@@ -53,12 +59,13 @@ abstract class ObserverFixture {
                 Optional.empty(),
                 false,
                 false,
-                Map.of(),
+                lanes,
                 0,
                 0,
                 Optional.empty(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                limits);
     }
 
     final void pass(long millis) {

@@ -35,7 +35,8 @@ final class Statuses {
                 0,
                 Optional.of(new LinkStatus(true, 1.2, 61_000_000, 1_000_000, 0)),
                 Optional.of(new ProbeStatus(true, 1_000, -2_000_000)),
-                List.of(snapshots));
+                List.of(snapshots),
+                Optional.empty());
         PeerListener peer = transport.forPeer(id);
         peer.started(() -> status);
         return peer;
