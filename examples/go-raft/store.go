@@ -50,6 +50,9 @@ type store struct {
 	members *raftpb.ConfState
 	waiting sync.Map // By the ID of what was proposed, a chan string for the result.
 
+	// SIGTERM and the sidecar's event may come together. A second transfer would make two members campaign.
+	handingOver sync.Mutex
+
 	mutex   sync.Mutex // Guards what follows.
 	state   state
 	applied uint64
@@ -241,6 +244,8 @@ func (s *store) transfer(ctx context.Context, hex, _ string) (string, error) {
 
 // handOver transfers the leadership, if this member has it.
 func (s *store) handOver() {
+	s.handingOver.Lock()
+	defer s.handingOver.Unlock()
 	if to := server.Successor(s.node.Status()); to != raft.None {
 		s.node.TransferLeadership(context.Background(), s.id, to)
 		server.AwaitHandOver(func() bool {

@@ -45,6 +45,9 @@ type store struct {
 	// While a replica does not respond, it gets only one of so many heartbeats: five in an election timeout.
 	thinning int
 
+	// SIGTERM and the sidecar's event may come together. A second transfer would make two members campaign.
+	handingOver sync.Mutex
+
 	mutex       sync.Mutex     // Guards what follows. It is not held while the disk is written.
 	replicas    []*replica     // Group 1 comes first.
 	due         []*replica     // Those that may have a Ready.
@@ -162,6 +165,8 @@ func (s *store) report(group uint64, call func(*raft.RawNode)) {
 
 // handOver transfers the leadership of all groups that this member leads.
 func (s *store) handOver() {
+	s.handingOver.Lock()
+	defer s.handingOver.Unlock()
 	var led []*replica
 	s.mutex.Lock()
 	for _, r := range s.replicas {

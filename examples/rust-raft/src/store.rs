@@ -67,7 +67,7 @@ impl Store {
 
     pub fn run(mut self, events: &Receiver<Event>) -> Result<()> {
         let mut next = Instant::now() + TICK;
-        let mut exit_by = None;
+        let (mut is_signalled, mut handing_over_until) = (false, None);
         loop {
             let leader = self.node.raft.leader_id;
             let first = events.recv_timeout(next.saturating_duration_since(Instant::now())).ok();
@@ -75,11 +75,14 @@ impl Store {
             for event in first.into_iter().chain(events.try_iter()) {
                 match event {
                     Event::Arrived => self.client.deliver(&mut self.node)?,
-                    Event::Draining => _ = self.hand_over(),
-                    Event::Signal if exit_by.is_none() && self.hand_over() => {
-                        exit_by = Some(Instant::now() + HAND_OVER_TIMEOUT);
+                    Event::Signal if is_signalled => return Ok(()),
+                    Event::Signal | Event::Draining => {
+                        is_signalled |= matches!(event, Event::Signal);
+                        // Both may come together. A second transfer would make two members campaign.
+                        if handing_over_until.is_none() && self.hand_over() {
+                            handing_over_until = Some(Instant::now() + HAND_OVER_TIMEOUT);
+                        }
                     }
-                    Event::Signal => return Ok(()),
                     Event::Request(what, body, result) => {
                         let id = rand::random::<[u8; 8]>().to_vec();
                         match self.ask(id.clone(), &what, body) {
@@ -103,7 +106,8 @@ impl Store {
                 self.waiting.clear();
             }
             let is_replaced = ![INVALID_ID, raft.id].contains(&raft.leader_id);
-            if exit_by.is_some_and(|deadline| is_replaced || Instant::now() >= deadline) {
+            handing_over_until = handing_over_until.filter(|deadline| !is_replaced && Instant::now() < *deadline);
+            if is_signalled && handing_over_until.is_none() {
                 return Ok(());
             }
         }
@@ -113,7 +117,8 @@ impl Store {
     /// for an election timeout when this member goes away. Returns false if it does not lead, or has no such follower.
     fn hand_over(&mut self) -> bool {
         let raft = &self.node.raft;
-        let followers = raft.prs().iter().filter(|(id, each)| **id != raft.id && each.state == ProgressState::Replicate);
+        let followers =
+            raft.prs().iter().filter(|(id, each)| **id != raft.id && each.state == ProgressState::Replicate);
         let best = followers.max_by_key(|(_, each)| each.matched).map(|(id, _)| *id);
         let Some(successor) = best.filter(|_| raft.state == StateRole::Leader) else { return false };
         self.node.transfer_leader(successor);
