@@ -25,6 +25,17 @@ class DependenciesTest {
     }
 
     @Test
+    void shouldUseInternalPackagesOnlyInTheLibraryAndTheRelay() {
+        noClasses()
+                .that(not(in(
+                        Set.of(ShippedModule.CORE, ShippedModule.CLIENT, ShippedModule.SERVER, ShippedModule.RELAY))))
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("dev.rafthttp..internal..")
+                .check(CLASSES);
+    }
+
+    @Test
     void shouldHaveNoCycleBetweenPackages() {
         slices().matching("dev.(**)").should().beFreeOfCycles().check(CLASSES);
     }
