@@ -191,7 +191,6 @@ class UploadIT {
         RawConnection b = post(BODY, HALF);
         awaitUnderWay(besideB, "to");
         awaitUnderWay(besideA, "from");
-        assertThat(awaitEvent(besideB, "snapshot-transfer")).contains("\"from\":\"b\",\"to\":\"a\"");
         assertThat(posted).isEmpty();
 
         running.remove(first);

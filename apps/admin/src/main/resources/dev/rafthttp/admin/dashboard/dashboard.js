@@ -260,7 +260,7 @@ async function refresh() {
 
 function take(kind, data, id) {
   seen = id;
-  if (kind === "run" || kind === "snapshot-receiving" || kind === "snapshot-transfer") {
+  if (kind === "run" || kind === "snapshot-receiving") {
     return;
   }
   if (kind === "snapshot-progress") {

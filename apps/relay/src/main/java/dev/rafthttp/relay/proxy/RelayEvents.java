@@ -2,10 +2,8 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.admin.json.SnapshotDocument;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
@@ -32,7 +30,6 @@ public final class RelayEvents implements Coupling.Listener {
     private final Coalescer.Later later;
     private final EventLog.Buffer members;
     private final EventLog.Buffer lanes;
-    private final EventLog.Buffer progress;
     private final EventLog.Buffer snapshots;
     private final Coalescer<Dial, String> dials;
     private final Coalescer<Refusal, String> refusals;
@@ -52,8 +49,6 @@ public final class RelayEvents implements Coupling.Listener {
     private record LaneDetached(MemberId from, MemberId to, String lane, String reason) {}
 
     private record Delay(MemberId from, MemberId to, double score, long delayNanos, long usualNanos, int lostStreams) {}
-
-    private record Progress(MemberId from, MemberId to, SnapshotDocument snapshot) {}
 
     private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
 
@@ -96,7 +91,6 @@ public final class RelayEvents implements Coupling.Listener {
         this.later = later;
         members = log.keepingAll();
         lanes = log.keepingAll();
-        progress = log.keepingNewest();
         snapshots = log.keepingAll();
         EventLog.Buffer failures = log.keepingNewest();
         EventLog.Buffer refused = log.keepingNewest();
@@ -186,15 +180,6 @@ public final class RelayEvents implements Coupling.Listener {
         Snapshots(MemberId proxied, MemberId peer) {
             this.proxied = proxied;
             this.peer = peer;
-        }
-
-        @Override
-        public void snapshotProgress(SnapshotProgress now) {
-            SnapshotDocument snapshot = SnapshotDocument.of(now);
-            progress.add(
-                    "snapshot-transfer",
-                    proxied + " " + snapshot.direction() + " " + peer,
-                    now.outbound() ? new Progress(proxied, peer, snapshot) : new Progress(peer, proxied, snapshot));
         }
 
         @Override
