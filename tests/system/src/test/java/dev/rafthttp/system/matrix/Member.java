@@ -1,0 +1,299 @@
+package dev.rafthttp.system.matrix;
+
+import dev.rafthttp.Checksums;
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.system.matrix.Combination.Codec;
+import dev.rafthttp.system.matrix.Combination.Ends;
+import dev.rafthttp.system.matrix.Combination.Groups;
+import dev.rafthttp.system.matrix.Combination.Hosting;
+import dev.rafthttp.system.matrix.Combination.Keys;
+import dev.rafthttp.system.matrix.Combination.Route;
+import dev.rafthttp.system.matrix.Combination.Store;
+import dev.rafthttp.system.matrix.Combination.Tls;
+import dev.rafthttp.system.matrix.Combination.Tuning;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.TunnelProxy;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.transport.ReceiveBudget;
+import dev.rafthttp.zstd.ZstdCompression;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+import javax.net.ServerSocketFactory;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.component.LifeCycle;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
+
+/** One of the two members of a {@link Combination}, built on the public API only, and a Raft that records what it gets. */
+final class Member implements RaftCallback, AutoCloseable {
+    /** The message and post limit of the receiver, if the ends are unequal. */
+    static final int LOW_LIMIT = 512 << 10;
+
+    private static final String HOST = "127.0.0.1";
+
+    record Drop(long group, DropReason reason) {}
+
+    record Report(Envelope snapshot, SnapshotStatus status) {}
+
+    final MemberId id;
+    final Queue<Envelope> processed = new ConcurrentLinkedQueue<>();
+    final Queue<Drop> drops = new ConcurrentLinkedQueue<>();
+    final Queue<Report> reports = new ConcurrentLinkedQueue<>();
+    final Middlebox front;
+
+    /** What {@link #process} returns for a MsgApp. */
+    volatile CompletionStage<Void> appendTaken = TAKEN;
+
+    private final Combination row;
+    private final boolean deviates;
+    private final Path directory;
+    private final PeerTls files;
+    private final SSLContext context;
+    private final URI address = FreeUrls.next();
+    private final TunnelProxy tunnel = new TunnelProxy();
+    private final ExecutorService executor = Executors.newCachedThreadPool();
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
+    private final FileSnapshotStore store;
+
+    private @Nullable JettyRaftTransport transport;
+    private @Nullable Server server;
+
+    /** @param deviates whether it has the other settings of {@link Ends#UNEQUAL} */
+    Member(long id, Combination row, boolean deviates, TestCa ca, Path parent)
+            throws IOException, GeneralSecurityException {
+        this.id = new MemberId(id);
+        this.row = row;
+        this.deviates = deviates;
+        directory = Files.createDirectory(parent.resolve(this.id.toString()));
+        store = new FileSnapshotStore(directory.resolve("snapshots"));
+        files = ca.mutual(directory, "member", HOST);
+        context = contextOf(ca);
+        ServerSocketFactory sockets =
+                dialsTls() && !listensWithTls() ? context.getServerSocketFactory() : ServerSocketFactory.getDefault();
+        front = new Middlebox(
+                row.get(Route.class), sockets.createServerSocket(0, 64, InetAddress.getLoopbackAddress()), address);
+    }
+
+    private static SSLContext contextOf(TestCa ca) throws IOException, GeneralSecurityException {
+        TestCa.Issued issued = ca.issue("member", HOST);
+        KeyStore entries = KeyStore.getInstance("JKS");
+        entries.load(null, null);
+        entries.setKeyEntry("own", issued.key(), new char[0], new Certificate[] {issued.certificate()});
+        entries.setCertificateEntry("ca", ca.certificate());
+        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(entries, new char[0]);
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(entries);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+        return context;
+    }
+
+    boolean dialsTls() {
+        return !row.has(Tls.NO_TLS);
+    }
+
+    boolean listensWithTls() {
+        return dialsTls() && !row.get(Route.class).isReverseProxy();
+    }
+
+    boolean compresses() {
+        return row.has(Codec.ZSTD) != deviates;
+    }
+
+    Checksums checksums() {
+        Checksums chosen = row.get(Checksums.class);
+        if (!deviates) {
+            return chosen;
+        }
+        return chosen == Checksums.OFF ? Checksums.ON : Checksums.OFF;
+    }
+
+    /** Where the other member reaches it. */
+    URI url() {
+        return URI.create((dialsTls() ? "https://" : "http://") + HOST + ":" + front.port());
+    }
+
+    /** Whether its connections have gone through its forward proxy. */
+    boolean hasTunneled() {
+        return tunnel.bytes() > 0;
+    }
+
+    JettyRaftTransport transport() {
+        return Objects.requireNonNull(transport);
+    }
+
+    PeerStatus status() {
+        return transport().status().peers().get(0);
+    }
+
+    /** Where the data of a snapshot is once Raft has its message. */
+    Path dataOf(Envelope snapshot) {
+        return row.has(Store.FILE_STORE)
+                ? store.path(snapshot)
+                : directory.resolve("own-" + snapshot.message().getCommit());
+    }
+
+    void start(Member peer) throws Exception {
+        transport = builder().peer(peer.id, peer.url().toString()).build(this);
+        if (row.has(Hosting.MOUNTED)) {
+            server = mount(transport);
+        }
+        transport.start();
+    }
+
+    private JettyRaftTransport.Builder builder() {
+        // No timeout is so short that a busy machine breaks a stream.
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
+                .peerDialect(row.get(Dialect.class))
+                .groups(row.has(Groups.MANY_GROUPS))
+                .checksums(checksums())
+                .snapshots(row.has(Store.FILE_STORE) ? store : new OwnStore())
+                .unreachableTimeout(Duration.ofSeconds(deviates ? 5 : 4))
+                .streamTimeout(Duration.ofSeconds(deviates ? 40 : 30));
+        if (row.has(Hosting.OWN_SERVER)) {
+            builder.listen(HOST, address.getPort());
+        }
+        if (row.has(Route.FORWARD_PROXY)) {
+            builder.forwardProxy(tunnel.url());
+        }
+        if (compresses()) {
+            builder.compression(new ZstdCompression());
+        }
+        if (deviates) {
+            builder.maxMessageBytes(LOW_LIMIT)
+                    .maxPostBytes(LOW_LIMIT)
+                    .maxQueueBytes(LOW_LIMIT)
+                    .receiveBudget(new ReceiveBudget(16 << 20))
+                    .snapshotTimeout(Duration.ofMinutes(1));
+        }
+        if (row.has(Tuning.TUNED)) {
+            builder.snapshotRate(8 << 20)
+                    .heartbeatCoalescing(Duration.ofMillis(5))
+                    .proxiedStreamAge(Duration.ofSeconds(1))
+                    .executor(executor)
+                    .scheduler(scheduler);
+        }
+        return dialsTls() ? withTls(builder) : builder;
+    }
+
+    private JettyRaftTransport.Builder withTls(JettyRaftTransport.Builder builder) {
+        boolean isMutual = row.has(Tls.MUTUAL_TLS);
+        if (row.has(Keys.SSL_CONTEXT)) {
+            return listensWithTls() ? builder.sslContext(context, isMutual) : builder.dialTls(context);
+        }
+        PeerTls chosen = isMutual ? files : serverOnly();
+        return listensWithTls() ? builder.tls(chosen) : builder.dialTls(chosen);
+    }
+
+    private PeerTls serverOnly() {
+        return new PeerTls(
+                files.certFile(),
+                files.keyFile(),
+                files.trustedCaFile(),
+                false,
+                files.allowed(),
+                files.crlFile(),
+                files.binding(),
+                files.protocol(),
+                files.renewal());
+    }
+
+    private Server mount(JettyRaftTransport mounted) throws Exception {
+        Server own = new Server();
+        SslContextFactory.Server tls = new SslContextFactory.Server();
+        tls.setSslContext(context);
+        tls.setNeedClientAuth(row.has(Tls.MUTUAL_TLS));
+        ServerConnector connector = listensWithTls() ? new ServerConnector(own, tls) : new ServerConnector(own);
+        connector.setHost(HOST);
+        connector.setPort(address.getPort());
+        connector.setIdleTimeout(Duration.ofMinutes(1).toMillis());
+        own.addConnector(connector);
+        ServletContextHandler root = new ServletContextHandler("/");
+        mounted.mountOn(root);
+        own.setHandler(root);
+        own.start();
+        return own;
+    }
+
+    /** Copies the data out of the transport's directory. */
+    private final class OwnStore implements SnapshotReceiver {
+        @Override
+        public Path directory() {
+            return store.directory();
+        }
+
+        @Override
+        public CompletionStage<Void> receive(
+                Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft) throws IOException {
+            Files.copy(data, dataOf(snapshot));
+            return raft.apply(snapshot);
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> process(Envelope envelope) {
+        CompletionStage<Void> taken = envelope.message().getType() == MessageType.MsgApp ? appendTaken : TAKEN;
+        processed.add(envelope);
+        return taken;
+    }
+
+    @Override
+    public void reportDropped(MemberId peer, long group, DropReason reason) {
+        drops.add(new Drop(group, reason));
+    }
+
+    @Override
+    public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
+        reports.add(new Report(snapshot, status));
+    }
+
+    /** Ends its process. {@link #start} begins another, with the same address and directory. */
+    void stop() {
+        if (transport != null) {
+            transport.close();
+        }
+        LifeCycle.stop(server);
+    }
+
+    @Override
+    public void close() throws IOException {
+        stop();
+        front.close();
+        tunnel.close();
+        executor.shutdownNow();
+        scheduler.shutdownNow();
+    }
+}

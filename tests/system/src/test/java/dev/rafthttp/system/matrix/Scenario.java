@@ -1,0 +1,374 @@
+package dev.rafthttp.system.matrix;
+
+import static dev.rafthttp.raftpb.MessageType.MsgApp;
+import static dev.rafthttp.raftpb.MessageType.MsgHeartbeat;
+import static dev.rafthttp.raftpb.MessageType.MsgProp;
+import static dev.rafthttp.raftpb.MessageType.MsgSnap;
+import static dev.rafthttp.raftpb.MessageType.MsgVote;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Checksums;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.PeerStatus.LaneStatus;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.raftpb.Entry;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.system.matrix.Combination.Ends;
+import dev.rafthttp.system.matrix.Combination.Groups;
+import dev.rafthttp.system.matrix.Combination.Route;
+import dev.rafthttp.testkit.LogLines;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.awaitility.core.ThrowingRunnable;
+
+/**
+ * What every {@link Combination} goes through: messages of each class, a slow Raft, a snapshot across a reset and one
+ * across a restart, a flipped bit and an oversized message. Then order, exactness and accounting are checked.
+ *
+ * <p>A feature must show its effect on the wire wherever both ends can have it, and the status must say when it is off.
+ * Each message is numbered in its {@code commit} field.
+ */
+final class Scenario {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
+    private static final int ENTRY_BYTES = 100_000;
+
+    private final Combination row;
+    private final Member sender;
+    private final Member receiver;
+    private final LogLines log;
+    private final boolean isPush;
+    private final List<Long> groups;
+    private final List<Envelope> sent = new ArrayList<>();
+    private final Random random = new Random(1);
+
+    private interface Fault {
+        void inject() throws Exception;
+    }
+
+    private Scenario(Combination row, Member sender, Member receiver, LogLines log) {
+        this.row = row;
+        this.sender = sender;
+        this.receiver = receiver;
+        this.log = log;
+        isPush = row.has(Dialect.PUSH);
+        groups = isPush && row.has(Groups.MANY_GROUPS) ? List.of(1L, 7L, -1L) : List.of(0L);
+    }
+
+    static void run(Combination row, Path directory) throws Exception {
+        TestCa ca = new TestCa("matrix");
+        try (LogLines log = LogLines.named("dev.rafthttp");
+                Member receiver = new Member(2, row, row.has(Ends.UNEQUAL), ca, directory);
+                Member sender = new Member(1, row, false, ca, directory)) {
+            receiver.start(sender);
+            sender.start(receiver);
+            new Scenario(row, sender, receiver, log).run();
+        }
+    }
+
+    private void run() throws Exception {
+        awaitStreams();
+        checkCompression();
+        checkStatus();
+        checkGroupsInEtcdsDialect();
+        sendInOrder();
+        slowRaft();
+        snapshotAcross(() -> {
+            sender.front.reset();
+            receiver.front.reset();
+        });
+        sendInOrder();
+        snapshotAcross(() -> {
+            receiver.stop();
+            receiver.start(sender);
+        });
+        sendInOrder();
+        flipBit();
+        exceedLimit();
+        checkExactness();
+        checkAccounting();
+    }
+
+    // Messages.
+
+    private Envelope next(long group, MessageType type, byte[] data) {
+        long number = sent.size() + 1L;
+        Message.Builder message = Message.newBuilder()
+                .setType(type)
+                .setFrom(sender.id.value())
+                .setTo(receiver.id.value())
+                .setTerm(1)
+                .setCommit(number);
+        if (type == MsgApp || type == MsgProp) {
+            message.setLogTerm(1)
+                    .setIndex(number)
+                    .addEntries(
+                            Entry.newBuilder().setTerm(1).setIndex(number + 1).setData(ByteString.copyFrom(data)));
+        } else if (type == MsgSnap) {
+            message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(number);
+        }
+        sent.add(new Envelope(receiver.id, group, message.build()));
+        return sent.get(sent.size() - 1);
+    }
+
+    private Envelope send(long group, MessageType type, byte[] data) {
+        Envelope envelope = next(group, type, data);
+        sender.transport().send(envelope);
+        return envelope;
+    }
+
+    private byte[] noise(int bytes) {
+        byte[] data = new byte[bytes];
+        random.nextBytes(data);
+        return data;
+    }
+
+    /** Messages of each class in each group. */
+    private List<Envelope> sendRound() {
+        List<Envelope> round = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            for (long group : groups) {
+                for (MessageType type : List.of(MsgApp, MsgHeartbeat, MsgProp, MsgVote)) {
+                    round.add(send(group, type, noise(i == 2 ? ENTRY_BYTES : 100)));
+                }
+            }
+        }
+        groups.forEach(group -> round.add(send(group, MsgSnap, new byte[0])));
+        return round;
+    }
+
+    private static List<Long> numbers(Stream<Envelope> envelopes) {
+        return envelopes.map(each -> each.message().getCommit()).toList();
+    }
+
+    private boolean haveArrived(List<Envelope> envelopes) {
+        return numbers(receiver.processed.stream()).containsAll(numbers(envelopes.stream()));
+    }
+
+    private void awaitArrival(List<Envelope> envelopes) {
+        eventually(() -> assertThat(numbers(receiver.processed.stream()))
+                .as("%s", sender.status())
+                .containsAll(numbers(envelopes.stream())));
+    }
+
+    private static void eventually(ThrowingRunnable assertion) {
+        await().atMost(PATIENCE).pollInSameThread().untilAsserted(assertion);
+    }
+
+    private void sendInOrder() {
+        awaitInOrder(sendRound());
+    }
+
+    private void awaitInOrder(List<Envelope> round) {
+        awaitArrival(round);
+        List<Long> arrived = numbers(receiver.processed.stream());
+        Function<Envelope, Object> sequence = each -> {
+            MessageType type = each.message().getType();
+            return List.of(each.group(), type == MsgVote ? MsgHeartbeat : type);
+        };
+        round.stream()
+                .collect(Collectors.groupingBy(sequence))
+                .forEach((name, envelopes) ->
+                        assertThat(arrived).as("order of %s", name).containsSubsequence(numbers(envelopes.stream())));
+    }
+
+    /** A stream that is attached may have died unnoticed, so only a message proves it. */
+    private void awaitStreams() {
+        List<List<Envelope>> probes = new ArrayList<>();
+        eventually(() -> {
+            assertThat(STREAMS).as("%s", sender.status()).allMatch(lane -> lane(lane).attached());
+            if (probes.stream().noneMatch(this::haveArrived)) {
+                long group = groups.get(0);
+                probes.add(List.of(send(group, MsgApp, noise(1)), send(group, MsgHeartbeat, noise(0))));
+            }
+            assertThat(probes).as("%s", sender.status()).anyMatch(this::haveArrived);
+        });
+    }
+
+    private LaneStatus lane(Lane lane) {
+        return Objects.requireNonNull(sender.status().lanes().get(lane));
+    }
+
+    // Features.
+
+    private boolean expectsCompression() {
+        return isPush && sender.compresses() && receiver.compresses();
+    }
+
+    private boolean expectsChecksums() {
+        return isPush && (asksForChecksums(sender, sender.dialsTls())
+                || asksForChecksums(receiver, receiver.listensWithTls()));
+    }
+
+    private static boolean asksForChecksums(Member member, boolean hasTls) {
+        return member.checksums() == Checksums.ON || (member.checksums() == Checksums.AUTO && !hasTls);
+    }
+
+    private void checkCompression() {
+        long before = sender.front.bytes() + receiver.front.bytes();
+        awaitArrival(List.of(send(groups.get(0), MsgApp, new byte[ENTRY_BYTES])));
+        long onTheWire = sender.front.bytes() + receiver.front.bytes() - before;
+        assertThat(onTheWire < ENTRY_BYTES / 2).as("%d bytes", onTheWire).isEqualTo(expectsCompression());
+    }
+
+    private void checkStatus() {
+        for (Lane stream : STREAMS) {
+            eventually(() -> {
+                LaneStatus status = lane(stream);
+                assertThat(status.encoding().compression().isPresent()).isEqualTo(expectsCompression());
+                assertThat(status.encoding().checksums()).isEqualTo(expectsChecksums());
+                assertThat(status.batched()).isEqualTo(isPush && row.has(Route.BUFFERING_PROXY));
+            });
+        }
+        assertThat(sender.hasTunneled()).isEqualTo(row.has(Route.FORWARD_PROXY));
+        if (!isPush && sender.checksums() == Checksums.ON) {
+            assertThat(log.warnings()).anyMatch(line -> line.contains("etcd's dialect") && line.contains("checksums"));
+        }
+    }
+
+    private void checkGroupsInEtcdsDialect() {
+        if (!isPush && row.has(Groups.MANY_GROUPS)) {
+            send(7, MsgApp, noise(1));
+            eventually(() -> assertThat(sender.drops).contains(new Member.Drop(7, DropReason.GROUPS_UNSUPPORTED)));
+            assertThat(sendSnapshot(next(7, MsgSnap, noise(0)), new GatedSource(noise(2))))
+                    .failsWithin(PATIENCE)
+                    .withThrowableThat()
+                    .withMessageContaining("group");
+        }
+    }
+
+    /** While Raft holds a MsgApp, the next of its group waits, and heartbeats do not. Nothing is lost. */
+    private void slowRaft() {
+        CompletableFuture<Void> taken = new CompletableFuture<>();
+        receiver.appendTaken = taken;
+        List<Envelope> round = sendRound();
+        awaitArrival(ofType(round.stream(), MsgHeartbeat));
+        awaitArrival(ofType(round.stream(), MsgApp).subList(0, groups.size()));
+        assertThat(ofType(round.stream(), MsgApp))
+                .filteredOn(each -> haveArrived(List.of(each)))
+                .hasSameSizeAs(groups);
+        taken.complete(null);
+        awaitInOrder(round);
+    }
+
+    private static List<Envelope> ofType(Stream<Envelope> envelopes, MessageType type) {
+        return envelopes.filter(each -> each.message().getType() == type).toList();
+    }
+
+    private CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
+        return sender.transport().sendSnapshot(snapshot, data);
+    }
+
+    /** An upload resumes. etcd's single request fails, and Raft sends the snapshot again. */
+    private void snapshotAcross(Fault fault) throws Exception {
+        long group = groups.get(groups.size() - 1);
+        byte[] data = HexFormat.of().formatHex(noise(512 << 10)).getBytes(StandardCharsets.US_ASCII);
+        GatedSource source = new GatedSource(data);
+        Envelope snapshot = next(group, MsgSnap, noise(0));
+        CompletionStage<Void> outcome = sendSnapshot(snapshot, source);
+        eventually(() -> assertThat(sender.status().snapshots())
+                .anyMatch(progress -> progress.bytes() >= source.gatePosition()));
+
+        sendRound();
+        fault.inject();
+        sendRound();
+        source.open();
+        awaitStreams();
+
+        if (!isPush) {
+            assertThat(outcome).failsWithin(PATIENCE);
+            assertThat(haveArrived(List.of(snapshot))).isFalse();
+            snapshot = next(group, MsgSnap, noise(0));
+            outcome = sendSnapshot(snapshot, SnapshotSource.of(new ByteArrayInputStream(data), data.length));
+        }
+        assertThat(outcome).succeedsWithin(PATIENCE);
+        assertThat(haveArrived(List.of(snapshot))).isTrue();
+        assertThat(receiver.dataOf(snapshot)).hasBinaryContent(data);
+        PeerStatus.Encoding encoding = lane(Lane.PIPELINE).encoding();
+        assertThat(encoding.checksums()).isEqualTo(isPush);
+        assertThat(encoding.bytesAfter() < encoding.bytesBefore()).isEqualTo(expectsCompression());
+    }
+
+    /** Only where checksums are what protects the bytes. A flip may also hit the framing of HTTP, and is repeated. */
+    private void flipBit() {
+        if (expectsChecksums() && !receiver.listensWithTls()) {
+            eventually(() -> {
+                receiver.front.flipBit(true);
+                send(groups.get(0), MsgApp, noise(ENTRY_BYTES));
+                assertThat(receiver.status().lanes().values())
+                        .anyMatch(lane -> lane.encoding().checksumMismatches() > 0);
+            });
+            receiver.front.flipBit(false);
+            awaitStreams();
+        }
+    }
+
+    /** A message above the receiver's limit is dropped with a reason, and takes no other with it. */
+    private void exceedLimit() {
+        if (isPush && row.has(Ends.UNEQUAL)) {
+            send(groups.get(0), MsgApp, noise(2 * Member.LOW_LIMIT));
+            sendInOrder();
+            eventually(() -> assertThat(lane(Lane.MSGAPP).dropped()).containsEntry(DropReason.TOO_LARGE, 1L));
+        }
+    }
+
+    // The end.
+
+    private void checkExactness() {
+        assertThat(numbers(receiver.processed.stream())).doesNotHaveDuplicates();
+        for (Envelope arrived : receiver.processed) {
+            Envelope original = sent.get((int) arrived.message().getCommit() - 1);
+            assertThat(arrived.equals(new Envelope(sender.id, original.group(), original.message())))
+                    .as("message %d is unchanged", arrived.message().getCommit())
+                    .isTrue();
+        }
+    }
+
+    private void checkAccounting() {
+        eventually(() -> {
+            assertThat(numbers(sender.reports.stream().map(Member.Report::snapshot)))
+                    .as("one report for each snapshot")
+                    .containsExactlyInAnyOrderElementsOf(numbers(ofType(sent.stream(), MsgSnap).stream()));
+            PeerStatus status = sender.status();
+            long written = sum(status, LaneStatus::sent);
+            long inDoubt = sum(status, LaneStatus::inDoubt);
+            long rejected = sum(status, lane -> lane.dropped().getOrDefault(DropReason.REFUSED, 0L));
+            long dropped = sum(status, lane -> lane.dropped().values().stream().reduce(0L, Long::sum));
+            assertThat(written + dropped - rejected).as("%s", status).isEqualTo(sent.size());
+            // etcd's dialect acknowledges nothing.
+            if (isPush) {
+                assertThat(sum(status, LaneStatus::delivered) + inDoubt + rejected)
+                        .as("%s", status)
+                        .isEqualTo(written);
+                assertThat((long) sent.size() - receiver.processed.size())
+                        .as("lost messages: %s", status)
+                        .isLessThanOrEqualTo(dropped + inDoubt);
+            }
+        });
+    }
+
+    private static long sum(PeerStatus status, ToLongFunction<LaneStatus> count) {
+        return status.lanes().values().stream().mapToLong(count).sum();
+    }
+}
