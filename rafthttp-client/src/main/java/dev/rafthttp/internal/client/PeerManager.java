@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -289,9 +290,19 @@ public class PeerManager implements RaftTransport {
         }
         PeerUrls.check(urls);
         if (!isKept(id, remote)) {
+            warnIfUnprotected(id, dialect);
             PeerConnections added = new PeerConnections(
                     environment, http.jetty(), headers, snapshotScheduler, id, urls, dialect, remote);
             begin(added, insert(added));
+        }
+    }
+
+    /** A relay is exempt: it always has etcd's dialect towards its own member, and the setting is for its uplinks. */
+    private void warnIfUnprotected(MemberId id, Dialect dialect) {
+        if (dialect == Dialect.ETCD
+                && config.checksums() == Checksums.ON
+                && environment.coupler().equals(StreamCoupler.NONE)) {
+            LOG.warn("peer {} has etcd's dialect, which has no checksums, although they are set to on", id);
         }
     }
 

@@ -214,21 +214,11 @@ final class Member implements RaftCallback, AutoCloseable {
         if (row.has(Keys.SSL_CONTEXT)) {
             return listensWithTls() ? builder.sslContext(context, isMutual) : builder.dialTls(context);
         }
-        PeerTls chosen = isMutual ? files : serverOnly();
+        PeerTls chosen = isMutual
+                ? files
+                : PeerTls.of(files.certFile(), files.keyFile())
+                        .withTrustedCa(files.trustedCaFile().orElseThrow());
         return listensWithTls() ? builder.tls(chosen) : builder.dialTls(chosen);
-    }
-
-    private PeerTls serverOnly() {
-        return new PeerTls(
-                files.certFile(),
-                files.keyFile(),
-                files.trustedCaFile(),
-                false,
-                files.allowed(),
-                files.crlFile(),
-                files.binding(),
-                files.protocol(),
-                files.renewal());
     }
 
     private Server mount(JettyRaftTransport mounted) throws Exception {
