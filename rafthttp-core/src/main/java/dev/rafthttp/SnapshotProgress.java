@@ -14,8 +14,8 @@ import java.util.OptionalLong;
  * @param term of the snapshot, unsigned
  * @param index of the last entry in it, unsigned
  * @param state what happens now
- * @param bytes how many the receiver has stored, also from earlier tries. Towards etcd, how many were written to the network. These
- *     and the total include the message
+ * @param bytes how many the receiver has stored, also from earlier tries. Towards etcd, how many were written to the
+ *     network. These and the total include the message
  * @param totalBytes empty while the size is unknown
  * @param bytesPerSecond over the last two to four seconds
  * @param retries how often the transfer was interrupted and went on, by reason; reasons that never applied are absent
@@ -50,7 +50,10 @@ public record SnapshotProgress(
         }
     }
 
-    /** Why a transfer was interrupted. The receiver knows only of damage, and counts everything else as {@link #CONNECTION}. */
+    /**
+     * Why a transfer was interrupted. The receiver knows only of damage, and counts everything else as {@link
+     * #CONNECTION}.
+     */
     public enum RetryReason {
         /** A connection was refused or lost, or a proxy responded with an error. */
         CONNECTION,

@@ -33,9 +33,10 @@ public interface SnapshotReceiver {
      * @param snapshot the MsgSnap, with its sender and group. Two groups may use the same term and index
      * @param data a file in {@link #directory} that is complete, verified and synced. This method may move it;
      *     otherwise it is deleted when the stage completes
-     * @param raft passes a message to the transport's {@link RaftCallback}. It does not throw, but returns a failed stage
-     * @return normally the result of {@code raft}. The sender reports success or failure when it completes. A
-     *     {@link RemovedMemberException} reaches the sender as its removal from the cluster
+     * @param raft passes a message to the transport's {@link RaftCallback}. It does not throw, but returns a failed
+     *     stage
+     * @return normally the result of {@code raft}. The sender reports success or failure when it completes. A {@link
+     *     RemovedMemberException} reaches the sender as its removal from the cluster
      * @throws IOException if the data was not stored. The sender gets the exception's message
      */
     CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)

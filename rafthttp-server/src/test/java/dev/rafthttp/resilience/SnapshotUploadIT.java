@@ -380,6 +380,20 @@ class SnapshotUploadIT {
         assertThat(encoding(leader).checksums()).isFalse();
     }
 
+    @Test
+    void shouldSayThatNothingIsStoredWhenThePeerHasNoReceiver() {
+        try (JettyRaftTransport bare = member(FOLLOWER).listen("127.0.0.1", 0).build(followerRaft)) {
+            bare.addPeer(LEADER, List.of(NOWHERE));
+            bare.start();
+            leader.updatePeer(FOLLOWER, bare.urls());
+
+            assertThat(send())
+                    .failsWithin(PATIENCE)
+                    .withThrowableThat()
+                    .withMessageContaining("failed to save KV snapshot (snapshots are not stored here)");
+        }
+    }
+
     private void restartBothWithoutUploads() {
         leader.close();
         follower.close();

@@ -11,14 +11,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * How far a snapshot with data has come, as the sidecar's events {@code snapshot-progress} and {@code snapshot-receiving} tell.
+ * How far a snapshot with data has come, as the sidecar's events {@code snapshot-progress} and {@code
+ * snapshot-receiving} tell.
  *
  * @param outbound whether this member sends it
  * @param peer the other end
  * @param group unsigned, or {@link Envelope#NO_GROUP}
  * @param id {@code PEER-TERM-INDEX}, or {@code PEER-GROUP-TERM-INDEX}
- * @param state {@code queued}, {@code resuming}, {@code transferring} or {@code completing}; at the end of an outbound one,
- *     {@code finished} or {@code failed}
+ * @param state {@code queued}, {@code resuming}, {@code transferring} or {@code completing}; at the end of an outbound
+ *     one, {@code finished} or {@code failed}
  * @param bytes how many the receiver has
  * @param totalBytes empty while the size is unknown
  * @param bytesPerSecond over the last seconds

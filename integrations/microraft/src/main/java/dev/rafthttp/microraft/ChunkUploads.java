@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends MicroRaft's snapshot chunks, the large ones as snapshots with data, which the transport resumes.
  *
- * <p>A member gets one large chunk at a time, because all chunks have the same term and index. It asks again and again while it waits,
- * so a request for the chunk under way is dropped, and only the newest other one waits. After a failure, it asks again too.
+ * <p>A member gets one large chunk at a time, because all chunks have the same term and index. It asks again and again
+ * while it waits, so a request for the chunk under way is dropped, and only the newest other one waits. After a
+ * failure, it asks again too.
  *
  * <p>Any thread. Guarded by its own lock, which is not held while it calls the transport.
  */
@@ -44,7 +45,8 @@ final class ChunkUploads {
     private record Key(int term, long snapshotIndex, int chunkIndex) {}
 
     /**
-     * A message without its chunk, which only announces the snapshot. So a receiver that does not read the data installs nothing wrong.
+     * A message without its chunk, which only announces the snapshot. So a receiver that does not read the data
+     * installs nothing wrong.
      *
      * @param data the index of the chunk in 4 bytes, and the chunk
      */

@@ -11,7 +11,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** Compresses the parts of one upload, each by itself, so that the upload can go on at any of them. Belongs to the upload's owner. */
+/**
+ * Compresses the parts of one upload, each by itself, so that the upload can go on at any of them. Belongs to the
+ * upload's owner.
+ */
 final class PartCompressor implements AutoCloseable {
     private final Compression.Compressor compressor;
     private final CompressionPolicy policy;

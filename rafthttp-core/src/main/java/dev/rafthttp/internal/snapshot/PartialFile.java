@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of an upload that has arrived so far, and its digest. It is only appended to, so its length is the offset at which to
- * resume, also after a crash. If a power cut has damaged it, the sender finds that by the digest.
+ * The content of an upload that has arrived so far, and its digest. It is only appended to, so its length is the offset
+ * at which to resume, also after a crash. If a power cut has damaged it, the sender finds that by the digest.
  *
  * <p>Every method may block. One thread at a time, except for {@link #sync}.
  */

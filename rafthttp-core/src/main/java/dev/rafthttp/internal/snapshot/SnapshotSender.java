@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends snapshots with their data to one peer; etcd's {@code snapshotSender}. Each waits for its turn, and then goes as a resumable
- * upload, or as one post if the peer takes no uploads. Any thread.
+ * Sends snapshots with their data to one peer; etcd's {@code snapshotSender}. Each waits for its turn, and then goes as
+ * a resumable upload, or as one post if the peer takes no uploads. Any thread.
  */
 public final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);

@@ -42,12 +42,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one snapshot as a resumable upload. Every failure has the same cure: give up the requests in flight, offer the snapshot
- * again, check that the bytes which the receiver has are ours, and go on behind them. That is repeated until nothing has moved for
- * the snapshot timeout.
+ * Sends one snapshot as a resumable upload. Every failure has the same cure: give up the requests in flight, offer the
+ * snapshot again, check that the bytes which the receiver has are ours, and go on behind them. That is repeated until
+ * nothing has moved for the snapshot timeout.
  *
- * <p>Any thread. The state belongs to {@link #owner}, which hashes megabytes and therefore never runs on a caller's thread. After
- * each event, {@link #advance} does whatever the state calls for.
+ * <p>Any thread. The state belongs to {@link #owner}, which hashes megabytes and therefore never runs on a caller's
+ * thread. After each event, {@link #advance} does whatever the state calls for.
  */
 final class SnapshotUpload implements SnapshotTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotUpload.class);
@@ -129,7 +129,10 @@ final class SnapshotUpload implements SnapshotTransfer {
     private int rewinds;
     private @Nullable RaftTransportException lastError;
 
-    /** @param fallback takes over, with the data untouched, if the peer takes no uploads. This transfer then has no outcome */
+    /**
+     * @param fallback takes over, with the data untouched, if the peer takes no uploads. This transfer then has no
+     *     outcome
+     */
     SnapshotUpload(
             PeerEnvironment environment,
             Peer peer,

@@ -61,7 +61,9 @@ public final class StagedSnapshot {
         }
     }
 
-    /** Gives the complete file to the receiver. Does not throw. {@link #discard} must follow when the stage completes. */
+    /**
+     * Gives the complete file to the receiver. Does not throw. {@link #discard} must follow when the stage completes.
+     */
     public CompletionStage<Void> deliver(Envelope snapshot) {
         try {
             return Objects.requireNonNull(

@@ -7,10 +7,11 @@ import java.security.MessageDigest;
 import java.util.List;
 
 /**
- * The part of an upload's content that has been read and not yet released, in a ring, and the digest of all before it. So a stream
- * that can be read only once is resumed as well as a file.
+ * The part of an upload's content that has been read and not yet released, in a ring, and the digest of all before it.
+ * So a stream that can be read only once is resumed as well as a file.
  *
- * <p>Belongs to the upload's owner. Only a {@link #nextRegion read} runs on another thread, into a region that nobody else uses.
+ * <p>Belongs to the upload's owner. Only a {@link #nextRegion read} runs on another thread, into a region that nobody
+ * else uses.
  */
 final class UploadBuffer {
     /** The JDK keeps a direct buffer of the size of a thread's largest read. */

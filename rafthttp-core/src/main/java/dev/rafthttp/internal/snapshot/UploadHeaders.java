@@ -17,9 +17,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The headers of uploads. Those without our prefix are from the IETF's resumable uploads and RFC 9530, in the syntax of RFC 8941. */
+/**
+ * The headers of uploads. Those without our prefix are from the IETF's resumable uploads and RFC 9530, in the syntax of
+ * RFC 8941.
+ */
 public final class UploadHeaders {
-    /** In an offer: the term and the index of the snapshot, in decimal, separated by a hyphen. Before them its group and a slash, if it has one. */
+    /**
+     * In an offer: the term and the index of the snapshot, in decimal, separated by a hyphen. Before them its group and
+     * a slash, if it has one.
+     */
     public static final String SNAPSHOT = "X-Rafthttp-Snapshot";
 
     /** In the response to an offer: the digest of the bytes before {@link #OFFSET}. */

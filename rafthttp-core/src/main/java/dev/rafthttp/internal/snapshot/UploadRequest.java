@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A request of a resumable upload; section 17 of docs/reference/protocol.md. The content of an upload is the snapshot data, the
- * message, and the length of the message as a u64.
+ * A request of a resumable upload; section 17 of docs/reference/protocol.md. The content of an upload is the snapshot
+ * data, the message, and the length of the message as a u64.
  */
 public sealed interface UploadRequest {
     /** The largest part. Proxies commonly limit bodies to 1 MB. */
@@ -46,7 +46,8 @@ public sealed interface UploadRequest {
      * The bytes from an offset on.
      *
      * @param body its positions are never changed
-     * @param isCompressed whether the body is compressed, by itself, with the algorithm of both ends. The checksum is that of the body
+     * @param isCompressed whether the body is compressed, by itself, with the algorithm of both ends. The checksum is
+     *     that of the body
      */
     record Part(String id, long offset, int crc32c, List<ByteBuffer> body, boolean isCompressed) implements ToUpload {
         /** A part that is not compressed. */

@@ -6,9 +6,9 @@ import static dev.rafthttp.internal.snapshot.UploadRequest.MIN_PART_BYTES;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How many bytes of an upload may be in flight, and how large its parts are. The window doubles with each round trip while parts are
- * confirmed quickly, and shrinks when they queue. So it fills a long link, and on a slow one no part takes longer than a proxy or
- * the next reset allows. Belongs to the upload's owner.
+ * How many bytes of an upload may be in flight, and how large its parts are. The window doubles with each round trip
+ * while parts are confirmed quickly, and shrinks when they queue. So it fills a long link, and on a slow one no part
+ * takes longer than a proxy or the next reset allows. Belongs to the upload's owner.
  */
 final class UploadWindow {
     private static final int MIN_BYTES = 2 * MIN_PART_BYTES;

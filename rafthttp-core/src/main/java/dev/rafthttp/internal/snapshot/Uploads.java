@@ -28,10 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The resumable uploads that a member receives. An upload that is over is remembered for the snapshot timeout, for a sender that has
- * missed the outcome.
+ * The resumable uploads that a member receives. An upload that is over is remembered for the snapshot timeout, for a
+ * sender that has missed the outcome.
  *
- * <p>Any thread. The state belongs to {@link #owner}, which writes to the disk and therefore never runs on a caller's thread.
+ * <p>Any thread. The state belongs to {@link #owner}, which writes to the disk and therefore never runs on a caller's
+ * thread.
  */
 public final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);

@@ -13,7 +13,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Measures one snapshot while it is sent or received, and tells listeners once per second. Any thread; guarded by its own lock. */
+/**
+ * Measures one snapshot while it is sent or received, and tells listeners once per second. Any thread; guarded by its
+ * own lock.
+ */
 public final class SnapshotMeter {
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(2);

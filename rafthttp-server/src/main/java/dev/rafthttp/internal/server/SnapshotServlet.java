@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * {@code POST /raft/snapshot}: takes one message with its data, and responds when the snapshot data is stored and Raft
- * has taken the message; etcd's {@code snapshotHandler}. Holds a thread while the snapshot data arrives, and none while Raft
- * takes the message.
+ * has taken the message; etcd's {@code snapshotHandler}. Holds a thread while the snapshot data arrives, and none while
+ * Raft takes the message.
  */
 final class SnapshotServlet extends HttpServlet {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotServlet.class);

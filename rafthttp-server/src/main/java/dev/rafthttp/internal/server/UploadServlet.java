@@ -34,7 +34,9 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code /raft/snapshot/uploads}: the requests of resumable uploads, between HTTP and {@link Uploads}. Holds no thread. */
+/**
+ * {@code /raft/snapshot/uploads}: the requests of resumable uploads, between HTTP and {@link Uploads}. Holds no thread.
+ */
 final class UploadServlet extends HttpServlet {
     private static final long serialVersionUID = 1;
     private static final Logger LOG = LoggerFactory.getLogger(UploadServlet.class);

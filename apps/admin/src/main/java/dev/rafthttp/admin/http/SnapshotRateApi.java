@@ -13,7 +13,10 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
-/** {@code GET} and {@code PUT /v1/snapshot-rate}: the limit for snapshots that are sent, until the next start. Any thread. */
+/**
+ * {@code GET} and {@code PUT /v1/snapshot-rate}: the limit for snapshots that are sent, until the next start. Any
+ * thread.
+ */
 public final class SnapshotRateApi {
     /** The path in the API. */
     public static final String PATH = "/v1/snapshot-rate";

@@ -29,9 +29,9 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Responds to a {@code GET} or {@code HEAD} with snapshot data, whole or one range of it. Length, {@code ETag} and bytes
- * all come from the same file, even if that is deleted or replaced meanwhile. Jetty's {@code ResourceService} does not
- * promise that, and ignores {@code If-Range}.
+ * Responds to a {@code GET} or {@code HEAD} with snapshot data, whole or one range of it. Length, {@code ETag} and
+ * bytes all come from the same file, even if that is deleted or replaced meanwhile. Jetty's {@code ResourceService}
+ * does not promise that, and ignores {@code If-Range}.
  */
 final class SnapshotDownload {
     /** The largest buffer that Jetty's pool keeps. */

@@ -7,7 +7,6 @@ import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.admin.http.BodySource;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RejectionLog;

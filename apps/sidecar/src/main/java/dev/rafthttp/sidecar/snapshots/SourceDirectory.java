@@ -11,7 +11,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Opens the files that the node names as snapshot data: regular files that are directly in one directory. Any thread. */
+/**
+ * Opens the files that the node names as snapshot data: regular files that are directly in one directory. Any thread.
+ */
 public final class SourceDirectory {
     /** The option that names the directory. Errors quote it. */
     public static final String OPTION = "--snapshot-source-dir";

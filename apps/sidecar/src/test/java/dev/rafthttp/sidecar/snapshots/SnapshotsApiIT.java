@@ -57,6 +57,7 @@ class SnapshotsApiIT {
     private static final int MAX_PENDING = 2;
     private static final MemberId A = MemberId.parse("a");
     private static final MemberId B = MemberId.parse("b");
+    private static final MemberId C = MemberId.parse("c");
 
     private final URI url = FreeUrls.next();
     private final HttpClient http = HttpClient.newHttpClient();
@@ -82,7 +83,9 @@ class SnapshotsApiIT {
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,
                 new RemovedMembers(),
-                List.of(new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH)),
+                List.of(
+                        new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH),
+                        new NodePeer(C, List.of(FreeUrls.next()), Dialect.PUSH)),
                 folder,
                 2);
         Outgoing outgoing = new Outgoing(
@@ -152,10 +155,14 @@ class SnapshotsApiIT {
     }
 
     private int post(String query) throws Exception {
+        return post(B, query).get();
+    }
+
+    private CompletableFuture<Integer> post(MemberId to, String query) {
         byte[] message = Message.newBuilder()
                 .setType(MessageType.MsgSnap)
                 .setFrom(A.value())
-                .setTo(B.value())
+                .setTo(to.value())
                 .setSnapshot(Snapshot.newBuilder()
                         .setMetadata(SnapshotMetadata.newBuilder().setTerm(7).setIndex(9)))
                 .build()
@@ -164,13 +171,29 @@ class SnapshotsApiIT {
                 .putLong(message.length)
                 .put(message)
                 .array();
-        return http.send(
+        return http.sendAsync(
                         HttpRequest.newBuilder(url.resolve(SnapshotsApi.PATH + query))
                                 .header("Content-Type", "application/octet-stream")
                                 .POST(BodyPublishers.ofByteArray(body))
                                 .build(),
                         BodyHandlers.ofString())
-                .statusCode();
+                .thenApply(HttpResponse::statusCode);
+    }
+
+    @Test
+    void shouldAdmitTheFirstSnapshotOfAPeerWhenThoseOfAnotherAreAtTheLimit() throws Exception {
+        sending = CompletableFuture::new;
+        for (int i = 0; i < MAX_PENDING; i++) {
+            assertThat(post(B, "")).isNotDone();
+        }
+        await().until(() -> snapshots.inFlight() == MAX_PENDING);
+        assertThat(post()).isEqualTo(503);
+
+        CompletableFuture<Integer> first = post(C, "");
+
+        await().until(() -> snapshots.inFlight() == MAX_PENDING + 1);
+        snapshots.giveUp();
+        assertThat(first.get()).isEqualTo(502);
     }
 
     private void assertNoPlaceIsLost() throws Exception {

@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One row of the matrix: a value of each dimension. To add a dimension, add its enum to {@link #DIMENSIONS}, apply it in
- * {@link Member}, and check its effect in {@link Scenario}.
+ * One row of the matrix: a value of each dimension. To add a dimension, add its enum to {@link #DIMENSIONS}, apply it
+ * in {@link Member}, and check its effect in {@link Scenario}.
  */
 record Combination(List<Enum<?>> values) {
     enum Tls {

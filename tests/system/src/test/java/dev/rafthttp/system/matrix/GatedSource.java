@@ -4,7 +4,9 @@ import dev.rafthttp.SnapshotSource;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/** Snapshot data that pauses in the middle until it is opened. It cannot rewind, so only a resumed transfer survives. */
+/**
+ * Snapshot data that pauses in the middle until it is opened. It cannot rewind, so only a resumed transfer survives.
+ */
 final class GatedSource implements SnapshotSource {
     private final byte[] data;
     private final CompletableFuture<Void> gate = new CompletableFuture<>();

@@ -56,7 +56,9 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/** One of the two members of a {@link Combination}, built on the public API only, and a Raft that records what it gets. */
+/**
+ * One of the two members of a {@link Combination}, built on the public API only, and a Raft that records what it gets.
+ */
 final class Member implements RaftCallback, AutoCloseable {
     /** The message and post limit of the receiver, if the ends are unequal. */
     static final int LOW_LIMIT = 512 << 10;
@@ -195,7 +197,7 @@ final class Member implements RaftCallback, AutoCloseable {
         if (deviates) {
             builder.maxMessageBytes(LOW_LIMIT)
                     .maxPostBytes(LOW_LIMIT)
-                    .maxQueueBytes(LOW_LIMIT)
+                    .maxQueueBytes(4 * LOW_LIMIT)
                     .receiveBudget(new ReceiveBudget(16 << 20))
                     .snapshotTimeout(Duration.ofMinutes(1));
         }

@@ -1,4 +1,4 @@
-package dev.rafthttp.admin.http;
+package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.SnapshotSource;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The snapshot data in the rest of a request's body. While nobody reads it, the client gets backpressure. Any thread;
  * guarded by its own lock, because it may be closed during a read.
  */
-public final class BodySource implements SnapshotSource {
+final class BodySource implements SnapshotSource {
     private final Content.Source body;
     private final long size;
     private Content.@Nullable Chunk chunk;
@@ -26,7 +26,7 @@ public final class BodySource implements SnapshotSource {
      * @param first the beginning of the data, which has been read from the body. Released here
      * @param size of the data in bytes, or {@link #UNKNOWN_SIZE}
      */
-    public BodySource(Content.Chunk first, Content.Source body, long size) {
+    BodySource(Content.Chunk first, Content.Source body, long size) {
         this.chunk = first;
         this.body = body;
         this.size = size;
@@ -96,7 +96,7 @@ public final class BodySource implements SnapshotSource {
     }
 
     /** After {@link #close}, runs a task as soon as others may read the body. Jetty allows one demand at a time. */
-    public void whenReleased(Runnable task) {
+    void whenReleased(Runnable task) {
         synchronized (this) {
             if (demanded != null) {
                 demanded = task;
