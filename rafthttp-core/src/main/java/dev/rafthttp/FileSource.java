@@ -1,7 +1,6 @@
 package dev.rafthttp;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -30,14 +29,23 @@ final class FileSource implements SnapshotSource {
         try {
             return of(FileChannel.open(path));
         } catch (IOException e) {
-            InputStream unreadable = new InputStream() {
-                @Override
-                public int read() throws IOException {
-                    throw new IOException("the snapshot data cannot be read: " + e, e);
-                }
-            };
-            return new StreamSource(unreadable, UNKNOWN_SIZE);
+            return new Unreadable(e);
         }
+    }
+
+    private record Unreadable(IOException cause) implements SnapshotSource {
+        @Override
+        public long size() {
+            return UNKNOWN_SIZE;
+        }
+
+        @Override
+        public int read(long position, ByteBuffer target) throws IOException {
+            throw new IOException("the snapshot data cannot be read: " + cause, cause);
+        }
+
+        @Override
+        public void close() {}
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -33,7 +34,7 @@ public final class SourceReader {
     private boolean isClosed;
 
     /** Completed unless a thread is within the source's {@code read}. */
-    private CompletableFuture<Void> reading = CompletableFuture.completedFuture(null);
+    private CompletionStage<Void> reading = CompletableFuture.completedFuture(null);
 
     SourceReader(SnapshotSource source, Executor executor) {
         this.source = source;
@@ -116,7 +117,7 @@ public final class SourceReader {
 
     /** Closes the source, which should end a read that blocks. Runs a task when it is closed and no longer read. */
     void close(Runnable then) {
-        CompletableFuture<Void> last;
+        CompletionStage<Void> last;
         synchronized (this) {
             isClosed = true;
             last = reading;

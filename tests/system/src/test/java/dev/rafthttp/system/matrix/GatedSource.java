@@ -38,7 +38,7 @@ final class GatedSource implements SnapshotSource {
 
     @Override
     public void demand(Runnable readable) {
-        gate.thenRun(readable);
+        gate.minimalCompletionStage().thenRun(readable);
     }
 
     @Override
