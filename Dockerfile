@@ -23,7 +23,7 @@ LABEL org.opencontainers.image.title="rafthttp" \
 COPY --from=unpacked /opt/rafthttp /opt/rafthttp
 COPY deploy/docker/healthcheck /opt/rafthttp/bin/healthcheck
 COPY deploy/docker/rehearse /opt/rafthttp/bin/rehearse
-# What is killed is back the sooner: see docs/adr/0010-use-appcds-to-shorten-restarts.md.
+# What is killed is back the sooner: see docs/adr/0015-jvm-defaults.md.
 RUN ["/opt/rafthttp/bin/rehearse"]
 # A number, so that an orchestrator can see that it is not root; no such user has to exist. A volume that is new gets the
 # owner of the folder it is mounted at.

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * What anybody who reaches a member's peer port may take of it at the same time. The constructor checks it as a whole.
  *
- * <p>Members and unauthenticated clients have separate limits, docs/adr/0020. A connection is an unauthenticated client's until a peer has sent a request
+ * <p>Members and unauthenticated clients have separate limits, docs/adr/0007. A connection is an unauthenticated client's until a peer has sent a request
  * on it.
  *
  * @param connections of all members and unauthenticated clients together: 16 or more. Unauthenticated clients may have a quarter, and those of one

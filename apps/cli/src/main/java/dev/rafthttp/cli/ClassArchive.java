@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the class data archive from which the next start of this command is quicker (ADR 52). The launcher names the
+ * Makes the class data archive from which the next start of this command is quicker (ADR 15). The launcher names the
  * archive, and has the JVM list the classes that it loads. Once the command has run for a while, a second JVM writes those
  * classes into the archive. So this process does not pause, and has an archive also if it is killed. Has its own thread.
  */

@@ -334,7 +334,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
     }
 
-    /** An abort closes the connection only after the read that is under way; docs/adr/0004. */
+    /** An abort closes the connection only after the read that is under way; docs/adr/0002. */
     private void closeConnection() {
         Connection connection = request.request().getConnection();
         if (connection != null && !whole) {

@@ -97,7 +97,7 @@ public final class ContentReader {
     /**
      * Does what the constructor does, for the body of a response in Jetty's client. Any thread may abort that exchange.
      * Jetty lets an abort wait for a callback, but not for a read outside of one. So this reader reads only in
-     * callbacks; docs/adr/0034.
+     * callbacks; docs/adr/0002.
      */
     public static ContentReader ofResponse(Content.Source source, Executor executor, Sink sink) {
         return new ContentReader(source, executor, sink, true);

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  *       The peer takes all of it, and ends its response. Then the next stream is dialled. Messages wait meanwhile.
  *   <li>In etcd's dialect only the peer can end its stream without a loss, and it does so when it accepts another one. So this
  *       member dials the other stream first, and reads the old one to its end before it reads the new one. etcd never does that,
- *       so this member also finishes the stream that it serves; docs/adr/0035.
+ *       so this member also finishes the stream that it serves; docs/adr/0006.
  * </ul>
  *
  * If the peer does not respond or accept that, the present stream stays.

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.util;
 /**
  * Lets other threads have the core while one stream passes many bytes. When all cores are busy, Linux lets a thread that has
  * just been woken wait for the end of another thread's time slice, which takes milliseconds. That thread may be the one with a
- * heartbeat. On a core for which no thread waits, a yield returns at once. See ADR 40.
+ * heartbeat. On a core for which no thread waits, a yield returns at once. See ADR 2.
  *
  * <p>Belongs to the thread that writes or reads the stream.
  */

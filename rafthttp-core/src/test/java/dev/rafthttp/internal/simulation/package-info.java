@@ -1,5 +1,5 @@
 /**
- * Three to five members with real links, over a simulated network and clock, on one thread, from a seed; docs/adr/0045.
+ * Three to five members with real links, over a simulated network and clock, on one thread, from a seed; docs/adr/0014.
  * {@link dev.rafthttp.internal.simulation.Simulation} is the place to begin.
  */
 @NullMarked

@@ -93,7 +93,7 @@ final class Exchanges {
 
     /**
      * Makes a task that breaks a request off, so that its client notices at once and its reads and writes fail. Over HTTP/1 that
-     * closes the connection; docs/adr/0004. Over HTTP/2 other requests share the connection, and only this one fails. The task
+     * closes the connection; docs/adr/0002. Over HTTP/2 other requests share the connection, and only this one fails. The task
      * may run on any thread, also after the end of the request.
      */
     static Runnable cutter(AsyncContext exchange) {

@@ -83,7 +83,7 @@ final class OutboundPullStream implements StreamSink, Callback {
         }
     }
 
-    /** Closes the connection, so that the reader notices at once, even in the middle of a frame; docs/adr/0004. */
+    /** Closes the connection, so that the reader notices at once, even in the middle of a frame; docs/adr/0002. */
     @Override
     public void close(Throwable cause) {
         State before = state.getAndUpdate(now -> switch (now) {

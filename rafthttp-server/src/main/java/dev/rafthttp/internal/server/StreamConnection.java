@@ -19,7 +19,7 @@ import org.slf4j.event.Level;
  * The connection of one stream from a peer, while the stream is open.
  *
  * <p>A stream is ended by closing its connection. The sender then notices at once, and the reader that waits for bytes
- * fails. If the request were completed instead, the sender would see a proper end; docs/adr/0004.
+ * fails. If the request were completed instead, the sender would see a proper end; docs/adr/0002.
  */
 final class StreamConnection implements InboundStream {
     private static final Logger LOG = LoggerFactory.getLogger(StreamConnection.class);

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * Infers the state of Raft from the messages that pass and from the links that carry them (docs/adr/0051). It only observes:
+ * Infers the state of Raft from the messages that pass and from the links that carry them (docs/adr/0013). It only observes:
  * nothing that it concludes changes what happens to a message.
  *
  * <p>Any thread. It has no thread or timer: whatever depends on the time is computed when somebody asks. {@link #saw} takes the

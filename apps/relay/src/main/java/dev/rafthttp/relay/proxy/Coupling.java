@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <h2>New certificates</h2>
  *
  * A half that closes with a {@link Reopening} still counts as open for {@link #REOPENING}. So each half gets new
- * certificates by itself, and no message is lost in the other one; docs/adr/0035.
+ * certificates by itself, and no message is lost in the other one; docs/adr/0006.
  *
  * <h2>Which thread acts</h2>
  *

@@ -43,11 +43,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A connection is an unauthenticated client's until a peer has sent a request on it. If unauthenticated clients have too
  * many, the address with the most of them loses its least recently used one. A member says who it is within a moment, and
- * therefore gets in while others hold connections open; docs/adr/0020. Jetty's own limit would accept nobody until a
+ * therefore gets in while others hold connections open; docs/adr/0007. Jetty's own limit would accept nobody until a
  * connection is closed.
  *
  * <p>Requests that no member would send count against the rate of their address. All others count only against their own
- * connection, so that no other client can delay them; docs/adr/0043.
+ * connection, so that no other client can delay them; docs/adr/0007.
  *
  * <p>Any thread. Guarded by its own lock, which is not held while a connection is closed.
  */
