@@ -232,7 +232,7 @@ paths:
                     type: string
         "503":
           description: |
-            Half of `--max-node-connections` snapshots are pending, including one to this peer; or the sidecar is closing,
+            Too many snapshots are pending, including one to this peer; or the sidecar is closing,
             or the message exceeds the memory limit. The rest of the body was not read.
           headers:
             Retry-After:
