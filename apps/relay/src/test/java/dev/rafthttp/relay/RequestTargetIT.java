@@ -98,6 +98,11 @@ class RequestTargetIT {
     }
 
     @Test
+    void shouldPointToTheApiWhenAClientMistakesAFrontendForIt() {
+        assertThat(responseTo("GET /v1/status")).startsWith("HTTP/1.1 404 ").contains("--listen-node");
+    }
+
+    @Test
     void shouldRespond404WhenNoMemberAsksForThePath() {
         assertRefused(
                 "404",

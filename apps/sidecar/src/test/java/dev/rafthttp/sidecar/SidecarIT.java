@@ -120,7 +120,7 @@ class SidecarIT extends SidecarFixture {
         try (LogLines log = LogLines.named("dev.rafthttp")) {
             post(Sidecars.frame(large));
             await().atMost(PATIENCE)
-                    .until(() -> log.texts().stream().anyMatch(line -> line.contains("limit of " + maxMessage)));
+                    .until(() -> log.texts().stream().anyMatch(line -> line.contains("member b is " + maxMessage)));
         }
         postUntilReceived(frames(2, 2));
         HttpResponse<String> posted = http.send(

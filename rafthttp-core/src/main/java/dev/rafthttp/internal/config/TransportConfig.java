@@ -18,7 +18,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import javax.net.ssl.SSLContext;
 
-/** The effective settings of a transport. {@code JettyRaftTransport.Builder} documents and validates them. Immutable. */
+/**
+ * The effective settings of a transport. {@code JettyRaftTransport.Builder} documents and validates them. Immutable.
+ */
 public record TransportConfig(
         MemberId memberId,
         ClusterId clusterId,

@@ -42,8 +42,9 @@ public final class LoopbackUrls {
     }
 
     /**
-     * Takes a port for about a minute, so that no other search of any process finds it. A connection that is closed on this side first
-     * leaves the port in the state TIME_WAIT. Only a server that sets SO_REUSEADDR can have it then, as those of Java and Go do.
+     * Takes a port for about a minute, so that no other search of any process finds it. A connection that is closed on
+     * this side first leaves the port in the state TIME_WAIT. Only a server that sets SO_REUSEADDR can have it then, as
+     * those of Java and Go do.
      */
     static boolean claim(int port) {
         InetAddress loopback = InetAddress.getLoopbackAddress();

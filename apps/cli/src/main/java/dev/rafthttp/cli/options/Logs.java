@@ -110,9 +110,9 @@ public final class Logs {
     }
 
     /**
-     * The log until the options have been read: only warnings and errors. Logback finds this class as a service. It is no
-     * logback.xml, because to read one a command loads 460 more classes, and because it would compete with that of a program which
-     * has this module on its class path.
+     * The log until the options have been read: only warnings and errors. Logback finds this class as a service. It is
+     * no logback.xml, because to read one a command loads 460 more classes, and because it would compete with that of a
+     * program which has this module on its class path.
      */
     public static final class Initial extends DefaultJoranConfigurator {
         @Override
@@ -164,8 +164,8 @@ public final class Logs {
     }
 
     /**
-     * Limits the warnings of each of Jetty's loggers, as this project limits its own. Jetty warns of every request with a bad
-     * or a second {@code Host}, and quotes it, so an unauthenticated client could fill the log. Any thread.
+     * Limits the warnings of each of Jetty's loggers, as this project limits its own. Jetty warns of every request with
+     * a bad or a second {@code Host}, and quotes it, so an unauthenticated client could fill the log. Any thread.
      */
     static final class JettyWarnings extends Filter<ILoggingEvent> {
         private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);

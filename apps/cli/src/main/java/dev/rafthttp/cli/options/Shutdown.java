@@ -30,8 +30,8 @@ public final class Shutdown {
     }
 
     /**
-     * Makes a signal end the process with the status of the command; the JVM alone would use the signal's. After the deadline
-     * the status is 1.
+     * Makes a signal end the process with the status of the command; the JVM alone would use the signal's. After the
+     * deadline the status is 1.
      *
      * @param stop tells the command to end
      * @param status completed when it has

@@ -16,7 +16,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code rafthttp insert check}: asks a relay until its status passes the {@link InsertionCheck}, or the time is up. */
+/**
+ * {@code rafthttp insert check}: asks a relay until its status passes the {@link InsertionCheck}, or the time is up.
+ */
 @Command(
         name = "check",
         description = "Check that all streams between the members pass through a relay.",

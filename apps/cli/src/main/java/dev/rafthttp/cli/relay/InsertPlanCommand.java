@@ -13,7 +13,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
-/** {@code rafthttp insert plan}: prints an {@link InsertionPlan}. etcdctl asks the cluster, because it already has the credentials. */
+/**
+ * {@code rafthttp insert plan}: prints an {@link InsertionPlan}. etcdctl asks the cluster, because it already has the
+ * credentials.
+ */
 @Command(
         name = "plan",
         description = "Print the commands that insert relays into a running etcd cluster. Reads the member list from"
