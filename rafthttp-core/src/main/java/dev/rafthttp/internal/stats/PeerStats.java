@@ -337,7 +337,7 @@ public class PeerStats {
         return meter;
     }
 
-    /** @param bytes how many were transferred, of the message and the data */
+    /** Records the end of a snapshot, and the bytes of message and data that were transferred. */
     public void snapshotEnded(SnapshotMeter meter, boolean succeeded, long bytes, long tookNanos) {
         snapshots.remove(meter);
         listeners.tell(each -> each.snapshotEnded(meter.direction(), succeeded, bytes, tookNanos));

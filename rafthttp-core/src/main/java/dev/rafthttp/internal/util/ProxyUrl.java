@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param basicAuthorization the value of {@code Proxy-Authorization} by RFC 7617; empty without credentials
  */
 public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
-    /** @throws IllegalArgumentException if the URL has another form */
+    /** Parses a URL, and throws IllegalArgumentException if it has another form. */
     public static ProxyUrl of(URI url) {
         String authority = Objects.requireNonNullElse(url.getRawAuthority(), "");
         int at = authority.lastIndexOf('@');

@@ -90,7 +90,7 @@ final class BodyBuffer {
     /** As {@link #takePieces}, without a copy. */
     ByteString take() {
         return ByteString.copyFrom(takePieces().stream()
-                .map(piece -> UnsafeByteOperations.unsafeWrap(piece.array(), 0, piece.limit()))
+                .map(piece -> UnsafeByteOperations.unsafeWrap(piece.array(), piece.arrayOffset(), piece.limit()))
                 .toList());
     }
 }

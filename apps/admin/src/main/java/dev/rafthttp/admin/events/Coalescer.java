@@ -57,7 +57,7 @@ public final class Coalescer<S, T> {
         this.listener = listener;
     }
 
-    /** @param later schedules the event for further occurrences */
+    /** Creates a coalescer that schedules the event for further occurrences with {@code later}. */
     public void add(S subject, T occurrence, Later later) {
         Tally<T> tally;
         synchronized (this) {

@@ -122,7 +122,7 @@ public final class JsonFields {
         return errors.isEmpty();
     }
 
-    /** @throws IllegalArgumentException naming every error, with the value and what is expected */
+    /** Throws an IllegalArgumentException that names every error, if there are any. */
     public void validate() {
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));

@@ -37,7 +37,7 @@ record InsertionCheck(boolean passed, List<String> lines) {
         int streams = status.proxies().stream()
                 .mapToInt(proxy -> 2 * proxy.peers().size())
                 .sum();
-        String summary = "all %d members are routed, and all %d streams pass this relay";
-        return new InsertionCheck(true, List.of(summary.formatted(status.members().size(), streams)));
+        String summary = "all %d members are routed, and all %d streams pass this relay".formatted(status.members().size(), streams);
+        return new InsertionCheck(true, List.of(summary));
     }
 }

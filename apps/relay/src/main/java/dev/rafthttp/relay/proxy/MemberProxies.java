@@ -66,7 +66,7 @@ public final class MemberProxies implements AutoCloseable {
     /**
      * @param log receives the events
      * @param grace how long closing may take
-     * @param limits for messages and senders. All member proxies share one part of the heap
+     * @param settings those of each transport. All member proxies share one part of the heap
      * @param faults made in the messages; empty: none, and messages pass without any question
      * @param uploads the directory for the uploads of other relays; empty: none are taken
      */

@@ -3,7 +3,6 @@ package dev.rafthttp.sidecar.snapshots;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.spi.FileSnapshotStore.Stored;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
@@ -42,10 +41,10 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     private final FileSnapshotStore store;
 
     /** A file without an entry has one reference, from an unknown member. */
-    private final Map<Key, References> references = new HashMap<>();
+    private final Map<FileSnapshotStore.Key, References> references = new HashMap<>();
 
     /** The files whose messages the node has not been given yet, once for each. */
-    private final List<Key> arriving = new ArrayList<>();
+    private final List<FileSnapshotStore.Key> arriving = new ArrayList<>();
 
     private record References(MemberId sender, int count) {}
 
@@ -66,7 +65,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     @Override
     public CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException {
-        Key key = Key.of(snapshot);
+        FileSnapshotStore.Key key = FileSnapshotStore.Key.of(snapshot);
         // The reference comes first, so that the file stays if the node deletes the earlier snapshot meanwhile.
         retain(key, snapshot.peer());
         try {
@@ -79,17 +78,17 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         }
     }
 
-    private synchronized void retain(Key key, MemberId sender) {
+    private synchronized void retain(FileSnapshotStore.Key key, MemberId sender) {
         References before = references.getOrDefault(key, new References(sender, Files.exists(path(key)) ? 1 : 0));
         references.put(key, new References(before.sender, before.count + 1));
         arriving.add(key);
     }
 
-    private synchronized void storedBy(Key key, MemberId sender) {
+    private synchronized void storedBy(FileSnapshotStore.Key key, MemberId sender) {
         references.computeIfPresent(key, (any, before) -> new References(sender, before.count));
     }
 
-    private synchronized void arrived(Key key, @Nullable Throwable failure) {
+    private synchronized void arrived(FileSnapshotStore.Key key, @Nullable Throwable failure) {
         arriving.remove(key);
         if (failure != null) {
             try {
@@ -101,7 +100,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     }
 
     /** Releases a reference, and deletes the file with the last. Returns whether there was such a file. */
-    synchronized boolean delete(Key key) throws IOException {
+    synchronized boolean delete(FileSnapshotStore.Key key) throws IOException {
         boolean exists = Files.exists(path(key));
         if (exists) {
             release(key);
@@ -109,7 +108,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
         return exists;
     }
 
-    private void release(Key key) throws IOException {
+    private void release(FileSnapshotStore.Key key) throws IOException {
         References before = references.remove(key);
         if (before != null && before.count > 1) {
             references.put(key, new References(before.sender, before.count - 1));
@@ -197,7 +196,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     }
 
     /** The path of a snapshot's data file, which need not exist. */
-    Path path(Key key) {
+    Path path(FileSnapshotStore.Key key) {
         return store.path(key);
     }
 }

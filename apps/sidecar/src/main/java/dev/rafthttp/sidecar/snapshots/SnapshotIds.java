@@ -2,7 +2,7 @@ package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.spi.FileSnapshotStore;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,24 +14,24 @@ final class SnapshotIds {
     private SnapshotIds() {}
 
     /** GROUP-TERM-INDEX, or TERM-INDEX in group 0. */
-    static String of(Key key) {
+    static String of(FileSnapshotStore.Key key) {
         return (key.group() == 0 ? "" : Long.toUnsignedString(key.group()) + "-") + Long.toUnsignedString(key.term())
                 + "-" + Long.toUnsignedString(key.index());
     }
 
     /** Of a transfer to or from a peer. */
-    static String of(MemberId peer, Key key) {
+    static String of(MemberId peer, FileSnapshotStore.Key key) {
         return peer + "-" + of(key);
     }
 
-    /** The inverse of {@link #of(Key)}; empty if the text has another form, or a number of more than 64 bits. */
-    static Optional<Key> parse(String id) {
+    /** The inverse of {@link #of(FileSnapshotStore.Key)}; empty if the text has another form, or a number of more than 64 bits. */
+    static Optional<FileSnapshotStore.Key> parse(String id) {
         Matcher numbers = ID.matcher(id);
         if (!numbers.matches()) {
             return Optional.empty();
         }
         try {
-            return Optional.of(new Key(
+            return Optional.of(new FileSnapshotStore.Key(
                     numbers.group(1) == null ? 0 : Long.parseUnsignedLong(numbers.group(1)),
                     Long.parseUnsignedLong(numbers.group(2)),
                     Long.parseUnsignedLong(numbers.group(3))));

@@ -3,7 +3,6 @@ package dev.rafthttp.sidecar.snapshots;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.FileSnapshotStore.Key;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -32,7 +31,7 @@ public final class SnapshotsApi extends Handler.Abstract {
     /** Group, term and index are decimal strings, as in a message's JSON. */
     private record Listed(String id, Optional<String> group, String term, String index, long bytes, Instant stored) {
         static Listed of(FileSnapshotStore.Stored data) {
-            Key key = data.key();
+            FileSnapshotStore.Key key = data.key();
             return new Listed(
                     SnapshotIds.of(key),
                     Documents.group(key.group()),
@@ -88,7 +87,7 @@ public final class SnapshotsApi extends Handler.Abstract {
     }
 
     private void handleOne(String path, Request request, Response response, Callback callback) throws IOException {
-        Optional<Key> key = SnapshotIds.parse(path.substring(PATH.length() + 1));
+        Optional<FileSnapshotStore.Key> key = SnapshotIds.parse(path.substring(PATH.length() + 1));
         if (key.isEmpty()) {
             Json.error(
                     response,

@@ -45,7 +45,7 @@ public final class NodeFrames {
         int size = message.getSerializedSize();
         out.putLong(size);
         try {
-            message.writeTo(CodedOutputStream.newInstance(out.array(), out.position(), size));
+            message.writeTo(CodedOutputStream.newInstance(out.array(), out.arrayOffset() + out.position(), size));
         } catch (IOException e) {
             throw new IllegalStateException("a message is larger than its serialized size of " + size + " bytes", e);
         }
