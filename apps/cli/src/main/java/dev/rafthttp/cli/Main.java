@@ -2,13 +2,11 @@ package dev.rafthttp.cli;
 
 import dev.rafthttp.cli.check.CheckCommand;
 import dev.rafthttp.cli.decode.DecodeCommand;
-import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.CompletionCommand;
 import dev.rafthttp.cli.options.Logs;
 import dev.rafthttp.cli.options.Shutdown;
-import dev.rafthttp.cli.relay.InsertCheckCommand;
-import dev.rafthttp.cli.relay.InsertPlanCommand;
+import dev.rafthttp.cli.relay.InsertCommand;
 import dev.rafthttp.cli.relay.RelayCommand;
 import dev.rafthttp.cli.sidecar.SidecarCommand;
 import dev.rafthttp.cli.status.StatusCommand;
@@ -85,12 +83,7 @@ public final class Main {
                 new StatusCommand(out),
                 new TapCommand(out, stop),
                 new CheckCommand(System.in, out, err),
-                new CommandGroup(
-                        "insert",
-                        "Insert relays into a running etcd cluster.",
-                        List.of(
-                                new InsertPlanCommand(System.in, out),
-                                new InsertCheckCommand(out, stop))),
+                new InsertCommand(System.in, out),
                 new DecodeCommand(System.in, out, err),
                 new VerifyNodeCommand(out, err, stop),
                 new MemberIdCommand(out),

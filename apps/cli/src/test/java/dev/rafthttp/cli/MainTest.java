@@ -2,7 +2,6 @@ package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.cli.options.CommandGroup;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Help;
 import java.io.ByteArrayOutputStream;
@@ -133,10 +132,7 @@ class MainTest {
     }
 
     static Stream<String> commands() {
-        return Main.commands(System.out, System.err, new CountDownLatch(0)).stream()
-                .flatMap(each -> each instanceof CommandGroup group
-                        ? group.commands().stream().map(command -> group.name() + " " + name(command))
-                        : Stream.of(name(each)));
+        return Main.commands(System.out, System.err, new CountDownLatch(0)).stream().map(MainTest::name);
     }
 
     private static String name(Object command) {
@@ -198,21 +194,11 @@ class MainTest {
     @CsvSource(delimiter = '|', textBlock = """
         member-id --naem a | Possible solutions: --name
         sidcar             | rafthttp sidecar
-        insert chekc       | insert check
         """)
     void shouldSuggestANameWhenOneIsMisspelled(String arguments, String suggestion) {
         assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
 
         assertThat(errLines()).hasSize(3).element(1).asString().contains(suggestion);
-    }
-
-    @Test
-    void shouldListTheCommandsOfAGroupWhenNoneIsNamed() {
-        assertThat(run("insert", "--help")).isZero();
-        assertThat(run("insert")).isEqualTo(2);
-
-        assertThat(outLines()).anyMatch(line -> line.startsWith("  plan "));
-        assertThat(errLines()).containsExactly("rafthttp insert: COMMAND is missing: expected one of plan, check");
     }
 
     @Test

@@ -53,11 +53,7 @@ class OptionsPageTest {
     }
 
     private void addCommand(CommandSpec command) {
-        if (!command.subcommands().isEmpty()) {
-            command.subcommands().values().forEach(each -> addCommand(each.getCommandSpec()));
-            return;
-        }
-        String name = command.qualifiedName().substring("rafthttp ".length());
+        String name = command.name();
         text.append("\n## " + name + "\n\n" + prose(command.usageMessage().description()) + "\n");
         Help.sections(command).forEach((heading, arguments) -> addTable(name, heading, arguments));
         Map<String, String> statuses = command.usageMessage().exitCodeList();
@@ -88,7 +84,7 @@ class OptionsPageTest {
             text.append("\n| " + heading + " | Description |\n|---|---|\n").append(rows);
         }
         shared.forEach((first, names) -> text.append(
-                "\nAs for [" + first + "](#" + first.replace(' ', '-') + "): " + String.join(", ", names) + ".\n"));
+                "\nAs for [" + first + "](#" + first + "): " + String.join(", ", names) + ".\n"));
     }
 
     /** Help text as Markdown, with options and URLs as code. */

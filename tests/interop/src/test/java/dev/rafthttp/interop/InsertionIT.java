@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Does what {@code rafthttp insert plan} prints, line by line, while clients write. */
+/** Does what {@code rafthttp insert} prints, line by line, while clients write. */
 @Tag("etcd")
 class InsertionIT {
     private static final URI NODE = URI.create("http://127.0.0.1:2381");
@@ -37,20 +38,21 @@ class InsertionIT {
         try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, folder, EtcdCluster.PATIENT)) {
             Path list = Files.writeString(
                     folder.resolve("list.json"), cluster.etcdctl().run("member", "list", "-w", "json"));
-            String plan = Jvm.rafthttp(List.of("insert", "plan")).stdin(list).check();
+            String plan = Jvm.rafthttp(List.of("insert")).stdin(list).check();
             String[] steps = plan.replace("\\\n", "").split("\n\n", -1);
             try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "inserting")) {
                 startRelays(cluster, commands(steps[1]));
                 await().atMost(ClusterScenarios.PATIENCE).untilAsserted(() -> {
-                    Command.Result early = check(cluster.member("a"), "1s");
+                    Command.Result early = status(cluster.member("a"));
                     assertThat(early.stdout()).contains("b cannot be routed");
-                    assertThat(early.status()).isOne();
+                    assertThat(early.status()).isEqualTo(3);
                 });
 
                 moveMembers(cluster, commands(steps[2]), load);
 
                 for (EtcdMember member : cluster.members()) {
-                    assertThat(check(member, "2m").output()).contains("all 3 members are routed");
+                    await().atMost(Duration.ofMinutes(2))
+                            .untilAsserted(() -> assertThat(status(member).stdout()).contains("no member is unreachable"));
                 }
                 load.awaitMore(200, ClusterScenarios.PATIENCE);
             }
@@ -96,10 +98,9 @@ class InsertionIT {
         }
     }
 
-    private static Command.Result check(EtcdMember member, String timeout) {
+    private static Command.Result status(EtcdMember member) {
         List<String> command = new ArrayList<>(member.urls().host().prefix());
-        command.addAll(
-                Jvm.rafthttp(List.of("insert", "check", "--timeout=" + timeout)).words());
+        command.addAll(Jvm.rafthttp(List.of("status")).words());
         return Command.of(command).timeout(ClusterScenarios.PATIENCE).run();
     }
 }

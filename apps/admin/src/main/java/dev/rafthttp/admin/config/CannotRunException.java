@@ -11,9 +11,4 @@ public class CannotRunException extends RuntimeException {
     public CannotRunException(String message, Throwable cause) {
         super(message, cause);
     }
-
-    /** The status with which the command ends. */
-    public int exitStatus() {
-        return 1;
-    }
 }

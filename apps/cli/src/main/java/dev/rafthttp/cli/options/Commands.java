@@ -41,7 +41,7 @@ public final class Commands {
     /**
      * Runs a command line, and returns its exit status when the command has ended.
      *
-     * @param commands annotated objects and {@link CommandGroup}s
+     * @param commands objects with the annotation {@code Command}
      */
     public static int run(
             String[] args, Map<String, String> environment, PrintStream out, PrintStream err, List<?> commands) {
@@ -64,7 +64,7 @@ public final class Commands {
             return CommandLine.ExitCode.USAGE;
         } catch (CannotRunException e) {
             err.println(prefix + oneLine(e.getMessage()));
-            return e.exitStatus();
+            return CommandLine.ExitCode.SOFTWARE;
         } catch (Exception e) {
             err.println(prefix + oneLine(causes(e)));
             return CommandLine.ExitCode.SOFTWARE;
@@ -116,10 +116,9 @@ public final class Commands {
         return words.get(0).equals("version") ? List.of("--version") : words;
     }
 
-    /** The command or group with which the words begin. */
-    private static CommandLine named(CommandLine parent, List<String> words) {
-        CommandLine child = words.isEmpty() ? null : parent.getSubcommands().get(words.get(0));
-        return child == null ? parent : named(child, words.subList(1, words.size()));
+    /** The command with which the words begin, or else the root. */
+    private static CommandLine named(CommandLine root, List<String> words) {
+        return root.getSubcommands().getOrDefault(words.get(0), root);
     }
 
     /**
@@ -128,33 +127,28 @@ public final class Commands {
      * @param words if they name a command, only that one is included, because reading the others would delay its start
      */
     public static CommandLine tree(List<?> commands, List<String> words) {
-        CommandGroup all = new CommandGroup("rafthttp", "Carry Raft messages over HTTP in etcd's wire format.", commands);
-        // These apply only to the subcommands that exist already.
-        CommandLine root = line(all, words).setInterpolateVariables(false).setExpandAtFiles(false);
-        Converters.register(root);
-        return root;
-    }
-
-    private static CommandLine line(Object command, List<String> words) {
-        CommandLine line;
-        if (command instanceof CommandGroup group) {
-            line = new CommandLine(CommandSpec.create().name(group.name()));
-            line.getCommandSpec().usageMessage().description(group.description());
-            List<?> named = group.commands().stream()
-                    .filter(each -> !words.isEmpty() && nameOf(each).equals(words.get(0)))
-                    .toList();
-            for (Object each : named.isEmpty() ? group.commands() : named) {
-                line.addSubcommand(line(each, named.isEmpty() ? List.of() : words.subList(1, words.size())));
-            }
-        } else {
-            line = new CommandLine(command);
-            line.getCommandSpec()
+        CommandSpec spec = CommandSpec.create().name("rafthttp");
+        spec.usageMessage().description("Carry Raft messages over HTTP in etcd's wire format.");
+        CommandLine root = withHelp(new CommandLine(spec));
+        List<?> named = commands.stream()
+                .filter(each -> words.indexOf(nameOf(each)) == 0)
+                .toList();
+        for (Object each : named.isEmpty() ? commands : named) {
+            CommandLine command = new CommandLine(each);
+            command.getCommandSpec()
                     .addOption(OptionSpec.builder(ConfigFile.OPTION)
                             .type(String.class)
                             .paramLabel("FILE")
                             .description("Path to a YAML file whose keys are options without their dashes.")
                             .build());
+            root.addSubcommand(withHelp(command));
         }
+        // These apply only to the subcommands that exist already.
+        Converters.register(root.setInterpolateVariables(false).setExpandAtFiles(false));
+        return root;
+    }
+
+    private static CommandLine withHelp(CommandLine line) {
         line.getCommandSpec()
                 .addOption(OptionSpec.builder("--version")
                         .versionHelp(true)
@@ -168,9 +162,7 @@ public final class Commands {
     }
 
     private static String nameOf(Object command) {
-        return command instanceof CommandGroup group
-                ? group.name()
-                : command.getClass().getAnnotation(CommandLine.Command.class).name();
+        return command.getClass().getAnnotation(CommandLine.Command.class).name();
     }
 
     /** Reports the failure of a converter in the same form as every other invalid value. */

@@ -19,7 +19,7 @@ public final class Help {
 
     private Help() {}
 
-    /** The help of a command, or of a group of commands. */
+    /** The help of a command, or the list of all commands. */
     static String of(CommandSpec command) {
         StringBuilder text = new StringBuilder(wrap(String.join(" ", command.usageMessage().description()), 0));
         text.append("\nUsage: ").append(command.qualifiedName());

@@ -126,7 +126,7 @@ final class InsertionPlan {
         }
         lines.add("");
         lines.add("# 3. Check the result" + (isOnOneHost ? "." : " on each host."));
-        lines.add("rafthttp insert check");
+        lines.add("rafthttp status");
         return lines;
     }
 

@@ -3,7 +3,6 @@ package dev.rafthttp.cli.relay;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import com.google.gson.JsonParser;
 import dev.rafthttp.relay.discovery.MemberList;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -12,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The texts of plan and check. InsertionIT in tests/interop follows the plans with real etcd. */
+/** The text of the plan. InsertionIT in tests/interop follows the plans with real etcd. */
 class InsertionTest {
     /** Members as {@code NAME=URL}, with spaces between them. */
     private static List<String> plan(String members, int offset) {
@@ -58,22 +57,5 @@ class InsertionTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> plan(members, offset))
                 .withMessageContaining(why);
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "unrouted, false, the message",
-        "unreachable, false, the message",
-        "stream_detached, false, the message",
-        "no_leader, true, 'all 2 members are routed, and all 4 streams pass this relay'"
-    })
-    void shouldFailOnlyWhenAProblemConcernsRouting(String kind, boolean passed, String firstLine) {
-        InsertionCheck check = InsertionCheck.of(JsonParser.parseString("""
-                {problems: [{kind: %s, message: 'the message'}],
-                 members: [{}, {}], proxies: [{peers: [{}]}, {peers: [{}]}]}
-                """.formatted(kind)).getAsJsonObject());
-
-        assertThat(check.passed()).isEqualTo(passed);
-        assertThat(check.lines()).startsWith(firstLine);
     }
 }

@@ -14,11 +14,11 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /**
- * {@code rafthttp insert plan}: prints an {@link InsertionPlan}. etcdctl asks the cluster, because it already has the
+ * {@code rafthttp insert}: prints an {@link InsertionPlan}. etcdctl asks the cluster, because it already has the
  * credentials.
  */
 @Command(
-        name = "plan",
+        name = "insert",
         description = "Print the commands that insert relays into a running etcd cluster. Reads the member list from"
                 + " standard input, and changes nothing.",
         exitCodeList = {
@@ -27,9 +27,9 @@ import picocli.CommandLine.Option;
             Commands.EXIT_2
         })
 @Examples("""
-        etcdctl member list -w json | rafthttp insert plan
+        etcdctl member list -w json | rafthttp insert
         """)
-public final class InsertPlanCommand implements Callable<Integer> {
+public final class InsertCommand implements Callable<Integer> {
     private final InputStream in;
     private final PrintStream out;
 
@@ -68,7 +68,7 @@ public final class InsertPlanCommand implements Callable<Integer> {
         }
     }
 
-    public InsertPlanCommand(InputStream in, PrintStream out) {
+    public InsertCommand(InputStream in, PrintStream out) {
         this.in = in;
         this.out = out;
     }
