@@ -1398,7 +1398,7 @@ components:
     RaftElection:
       description: All campaigns of a group until it has a leader again.
       type: object
-      required: [group, started, outcome, transfer, term, campaigns, rounds, before]
+      required: [group, started, outcome, transfer, term, campaigns]
       additionalProperties: false
       properties:
         group: {$ref: "#/components/schemas/Uint64"}
@@ -1422,40 +1422,9 @@ components:
           description: The leader afterwards.
           $ref: "#/components/schemas/Id"
         term: {$ref: "#/components/schemas/Count"}
-        campaigns: {$ref: "#/components/schemas/Count"}
-        rounds:
-          description: The last 4 campaigns.
-          type: array
-          items: {$ref: "#/components/schemas/RaftRound"}
-        before:
-          description: The last 8 changes of links in the 10 s before.
-          type: array
-          items: {$ref: "#/components/schemas/RaftLinkChange"}
-    RaftRound:
-      description: One candidate's requests for votes in one term, and the responses.
-      type: object
-      required: [candidate, term, preVote, granted, rejected, noResponse]
-      additionalProperties: false
-      properties:
-        candidate: {$ref: "#/components/schemas/Id"}
-        term: {$ref: "#/components/schemas/Count"}
-        preVote:
-          type: boolean
-        granted: {$ref: "#/components/schemas/Ids"}
-        rejected: {$ref: "#/components/schemas/Ids"}
-        noResponse: {$ref: "#/components/schemas/Ids"}
-    RaftLinkChange:
-      description: A link has changed.
-      type: object
-      required: [time, from, to, change]
-      additionalProperties: false
-      properties:
-        time: {$ref: "#/components/schemas/Time"}
-        from: {$ref: "#/components/schemas/Id"}
-        to: {$ref: "#/components/schemas/Id"}
-        change:
-          type: string
-          enum: [down, up, slow]
+        campaigns:
+          description: In how many terms a member has asked for votes.
+          $ref: "#/components/schemas/Count"
     RaftOutage:
       description: A time in which a member was unreachable.
       type: object
@@ -1476,7 +1445,7 @@ components:
     RaftGroups:
       description: A summary of all groups. Absent while no group other than 0 is known.
       type: object
-      required: [count, states, untrackedMessages, leaders, withoutLeader, mostLag, busiest]
+      required: [count, states, untrackedMessages, leaders, withoutLeader, mostLag]
       additionalProperties: false
       properties:
         count:
@@ -1499,19 +1468,6 @@ components:
           description: The 10 followers that have lagged for longest, and for at least 1 s.
           type: array
           items: {$ref: "#/components/schemas/RaftLag"}
-        busiest:
-          description: The 10 with the most bytes in appends, heartbeats, votes and their responses, over the last 5 to 10 s.
-          type: array
-          items: {$ref: "#/components/schemas/RaftBusy"}
-    RaftBusy:
-      description: The traffic of a group, in both directions.
-      type: object
-      required: [group, bytesPerSecond, messagesPerSecond]
-      additionalProperties: false
-      properties:
-        group: {$ref: "#/components/schemas/Group"}
-        bytesPerSecond: {$ref: "#/components/schemas/Count"}
-        messagesPerSecond: {$ref: "#/components/schemas/NonNegative"}
     RaftLeaderless:
       description: A group without a leader.
       type: object

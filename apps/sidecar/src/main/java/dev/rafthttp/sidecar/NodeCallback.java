@@ -34,7 +34,7 @@ public final class NodeCallback implements RaftCallback {
     /**
      * @param node takes each message, with the peer that sent it
      * @param tap gets a copy of each message
-     * @param raft is shown each message, and slow links
+     * @param raft is shown each message
      * @param member the node's own ID
      */
     public NodeCallback(
@@ -74,9 +74,6 @@ public final class NodeCallback implements RaftCallback {
     @Override
     public void reportSlow(MemberId id, LinkStatus link) {
         events.slow(id, link);
-        if (link.slow()) {
-            raft.slow(member, id);
-        }
     }
 
     @Override

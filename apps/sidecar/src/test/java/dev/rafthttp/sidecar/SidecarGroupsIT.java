@@ -298,18 +298,15 @@ class SidecarGroupsIT extends SidecarFixture {
 
     @Test
     void shouldCountGroupsInTheStatusAndNameNoneInMetrics() throws Exception {
-        Message large = HEARTBEAT.toBuilder()
-                .setContext(ByteString.copyFrom(new byte[1000]))
-                .build();
         post(frame(7002, HEARTBEAT.toBuilder().setType(MessageType.MsgProp).build()));
 
         await().atMost(PATIENCE).untilAsserted(() -> {
-            post(join(frame(7001, HEARTBEAT), frame(7002, large)));
+            post(join(frame(7001, HEARTBEAT), frame(7002, HEARTBEAT)));
             assertThat(json(get(nodeA.resolve("/v1/status")))
                             .getAsJsonObject("raft")
                             .get("groups")
                             .toString())
-                    .contains("\"count\":2", "\"busiest\":[{\"group\":\"7002\"");
+                    .contains("\"count\":2");
         });
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(get(nodeA.resolve("/metrics")).body())

@@ -131,10 +131,6 @@ class RaftOnTheWireIT {
                 .satisfies(election -> {
                     assertThat(election.get("winner").getAsString()).isEqualTo(view.leader());
                     assertThat(election.has("initiator")).as("%s", election).isTrue();
-                    assertThat(objects(election, "rounds"))
-                            .anyMatch(round ->
-                                    round.get("candidate").getAsString().equals(view.leader())
-                                            && !round.getAsJsonArray("granted").isEmpty());
                 });
     }
 

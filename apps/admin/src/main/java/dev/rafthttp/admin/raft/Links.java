@@ -3,15 +3,11 @@ package dev.rafthttp.admin.raft;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.admin.raft.RaftStatus.LinkChange;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
-import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,19 +31,11 @@ final class Links {
     /** A member without links asks for its streams more often than that. */
     private static final long HEARD_FOR = TimeUnit.SECONDS.toNanos(3);
 
-    /** How far an election looks back, and at how many changes. */
-    private static final long RECENT = TimeUnit.SECONDS.toNanos(10);
-
-    private static final int MAX_CHANGES = 8;
-
     private final Optional<MemberId> self;
     private final LongSupplier clock;
     private final List<Link> links = new ArrayList<>();
     private final Map<MemberId, Long> heardAt = new HashMap<>();
-    private final Deque<Change> changes = new ArrayDeque<>();
     private final Outages outages = new Outages();
-
-    private record Change(long at, LinkChange change) {}
 
     /** The members at one moment. */
     record View(Set<MemberId> members, Set<MemberId> unreachable) {
@@ -76,22 +64,6 @@ final class Links {
                 evaluate();
             }
         }
-    }
-
-    synchronized void changed(MemberId from, MemberId to, String change) {
-        changes.addLast(new Change(clock.getAsLong(), new LinkChange(Instant.now(), from, to, change)));
-        if (changes.size() > MAX_CHANGES) {
-            changes.removeFirst();
-        }
-    }
-
-    /** The oldest first. */
-    synchronized List<LinkChange> recentChanges() {
-        long now = clock.getAsLong();
-        return changes.stream()
-                .filter(each -> now - each.at() < RECENT)
-                .map(Change::change)
-                .toList();
     }
 
     synchronized List<RaftStatus.Outage> outages() {
@@ -245,7 +217,6 @@ final class Links {
             if (isUp != wasUp) {
                 hasBeenUp = true;
                 heardAt.remove(to);
-                changed(from, to, isUp ? "up" : "down");
             }
             if (isUp && !wasUp) {
                 links.stream()

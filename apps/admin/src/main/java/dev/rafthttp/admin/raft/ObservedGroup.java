@@ -41,7 +41,6 @@ final class ObservedGroup {
 
     private final long id;
     private final Timeline timeline;
-    private final Load load;
     private long seenAt;
 
     private @Nullable MemberId leader;
@@ -57,10 +56,9 @@ final class ObservedGroup {
     private long newerCommit;
     private long newerCommitAt;
 
-    /** Kept for a while after its end, for late votes. */
+    /** Null unless one is in progress. */
     private @Nullable ObservedElection election;
 
-    private boolean isElecting;
     private long candidate;
     private long campaignedAt;
 
@@ -87,17 +85,12 @@ final class ObservedGroup {
     ObservedGroup(long id, Timeline timeline, long now) {
         this.id = id;
         this.timeline = timeline;
-        this.load = new Load(now);
         this.seenAt = now;
         this.leaderHeardAt = now;
     }
 
     long id() {
         return id;
-    }
-
-    synchronized RaftStatus.Busy load(long now) {
-        return load.status(id, now);
     }
 
     synchronized long seenAt() {
@@ -119,12 +112,14 @@ final class ObservedGroup {
     /** Takes a message that {@linkplain #isTelling is telling}. */
     synchronized void saw(long from, long to, Message message, long now) {
         seenAt = now;
-        load.add(message.getSerializedSize(), now);
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, now);
             case MsgAppResp, MsgHeartbeatResp -> fromFollower(from, to, message, now);
-            case MsgVote, MsgPreVote -> fromCandidate(from, to, message, now);
-            default -> fromVoter(from, to, message);
+            case MsgVote, MsgPreVote -> fromCandidate(from, message, now);
+            case MsgVoteResp -> steppedDown |= message.getTerm() > leaderTerm && isLeader(from);
+            default -> {
+                // A pre-vote changes no term.
+            }
         }
     }
 
@@ -138,9 +133,8 @@ final class ObservedGroup {
         }
         if (message.getTerm() > leaderTerm || !isLeader(from)) {
             leaderChanged(new MemberId(from), message.getTerm(), now);
-        } else if (election != null && now - campaignedAt > STALE) {
+        } else if (now - campaignedAt > STALE) {
             leaderStays();
-            election = null;
         }
         leaderHeardAt = now;
         steppedDown = false;
@@ -156,14 +150,14 @@ final class ObservedGroup {
     }
 
     private void leaderChanged(MemberId next, long term, long now) {
-        if (!isElecting && leader != null) {
+        if (election == null && leader != null) {
             beginElection(now);
         }
-        if (isElecting && election != null) {
+        if (election != null) {
             election.end(next, term, true);
             timeline.won();
         }
-        isElecting = false;
+        election = null;
         electionTerm = 0;
         if (leader != null && commit > 0) {
             // A leader has every entry that it has called committed.
@@ -181,21 +175,21 @@ final class ObservedGroup {
 
     /** The campaigns have come to nothing. */
     private void leaderStays() {
-        if (isElecting && election != null && leader != null) {
+        if (election != null && leader != null) {
             election.end(leader, leaderTerm, false);
-            isElecting = false;
+            election = null;
             electionTerm = 0;
         }
     }
 
-    private void beginElection(long now) {
+    private ObservedElection beginElection(long now) {
         if (leader == null) {
             // Nothing is known of the time before.
             leaderHeardAt = now;
         }
         election = timeline.begin(id, leader, now - leaderHeardAt);
-        isElecting = true;
         campaignedAt = now;
+        return election;
     }
 
     private void committed(long index, long now) {
@@ -266,37 +260,18 @@ final class ObservedGroup {
         follower.committed(commit, committedAt);
     }
 
-    private void fromCandidate(long from, long to, Message message, long now) {
-        boolean preVote = message.getType() == MessageType.MsgPreVote;
-        if (message.getTerm() > leaderTerm) {
-            if (!isElecting) {
-                beginElection(now);
-            }
-            candidate = from;
-            campaignedAt = now;
-            steppedDown |= isLeader(from);
-            // WIRE: a pre-vote names the term after its sender's.
-            long term = preVote ? message.getTerm() - 1 : message.getTerm();
-            electionTerm = term > leaderTerm ? Math.max(electionTerm, term) : electionTerm;
-        } else if (isElecting) {
+    private void fromCandidate(long from, Message message, long now) {
+        if (message.getTerm() <= leaderTerm) {
             return;
         }
-        if (election != null) {
-            election.asked(
-                    new MemberId(from),
-                    new MemberId(to),
-                    message.getTerm(),
-                    preVote,
-                    message.getContext().equals(TRANSFER));
-        }
-    }
-
-    private void fromVoter(long from, long to, Message message) {
-        boolean preVote = message.getType() == MessageType.MsgPreVoteResp;
-        steppedDown |= !preVote && message.getTerm() > leaderTerm && isLeader(from);
-        if (election != null) {
-            election.voted(new MemberId(to), new MemberId(from), message.getTerm(), preVote, message.getReject());
-        }
+        ObservedElection present = election == null ? beginElection(now) : election;
+        present.asked(new MemberId(from), message.getTerm(), message.getContext().equals(TRANSFER));
+        candidate = from;
+        campaignedAt = now;
+        steppedDown |= isLeader(from);
+        // WIRE: a pre-vote names the term after its sender's.
+        long term = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
+        electionTerm = term > leaderTerm ? Math.max(electionTerm, term) : electionTerm;
     }
 
     synchronized View view(Links.View links, long now) {
@@ -329,9 +304,9 @@ final class ObservedGroup {
 
     private State state(Links.View links, long now) {
         // Election timeouts are random, up to twice their minimum.
-        boolean isCampaigning = isElecting && now - campaignedAt < 3 * STALE;
+        boolean isCampaigning = election != null && now - campaignedAt < 3 * STALE;
         if (leader == null) {
-            return isCampaigning ? State.LEADERLESS : isElecting ? State.QUIET : State.UNKNOWN;
+            return isCampaigning ? State.LEADERLESS : election != null ? State.QUIET : State.UNKNOWN;
         }
         long silence = now - leaderHeardAt;
         boolean isMissed = !links.isReachable(leader) || (isCampaigning && campaignedAt > leaderHeardAt);

@@ -55,7 +55,7 @@ public final class RaftObserver {
         long start = nanoTime.getAsLong();
         clock = () -> nanoTime.getAsLong() - start;
         links = new Links(self, clock);
-        timeline = new Timeline(links);
+        timeline = new Timeline();
         single = new ObservedGroup(0, timeline, 0);
     }
 
@@ -84,11 +84,6 @@ public final class RaftObserver {
     /** The listener for the transport of a member. Its peers are the members that the observer knows. */
     public TransportListener linksOf(MemberId member) {
         return peer -> links.listener(member, peer);
-    }
-
-    /** The link from one member to another has become slow. */
-    public void slow(MemberId from, MemberId to) {
-        links.changed(from, to, "slow");
     }
 
     /** A request of a member has arrived, so it runs even if it has no link. */
@@ -178,19 +173,7 @@ public final class RaftObserver {
                                         follower.lagSeconds().orElseThrow())))
                         .sorted(Comparator.comparingDouble(Lag::lagSeconds).reversed())
                         .limit(TOP)
-                        .toList(),
-                busiest());
-    }
-
-    private List<RaftStatus.Busy> busiest() {
-        long now = clock.getAsLong();
-        return groups.all().stream()
-                .map(group -> group.load(now))
-                .filter(load -> load.messagesPerSecond() > 0)
-                .sorted(Comparator.comparingLong(RaftStatus.Busy::bytesPerSecond)
-                        .reversed())
-                .limit(TOP)
-                .toList();
+                        .toList());
     }
 
     private static Map<State, Integer> states(List<ObservedGroup.View> all) {

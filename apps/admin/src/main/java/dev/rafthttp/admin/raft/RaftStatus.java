@@ -83,8 +83,7 @@ public record RaftStatus(
      * @param transfer whether the leader had asked the initiator to take over
      * @param silentSeconds how long the previous leader had been silent at the start
      * @param winner the leader afterwards; empty while the election is open
-     * @param campaigns how many there were, of which {@code rounds} has the last few
-     * @param before what happened on the links just before
+     * @param campaigns in how many terms a member has asked for votes
      */
     public record Election(
             String group,
@@ -97,25 +96,7 @@ public record RaftStatus(
             Optional<Double> silentSeconds,
             Optional<MemberId> winner,
             long term,
-            long campaigns,
-            List<Round> rounds,
-            List<LinkChange> before) {}
-
-    /** One candidate's requests for votes in one term, and the responses. */
-    public record Round(
-            MemberId candidate,
-            long term,
-            boolean preVote,
-            List<MemberId> granted,
-            List<MemberId> rejected,
-            List<MemberId> noResponse) {}
-
-    /**
-     * A link has changed.
-     *
-     * @param change {@code down}, {@code up} or {@code slow}
-     */
-    public record LinkChange(Instant time, MemberId from, MemberId to, String change) {}
+            long campaigns) {}
 
     /**
      * A time in which a member was unreachable.
@@ -139,7 +120,6 @@ public record RaftStatus(
      * @param leaders how many groups each member leads
      * @param withoutLeader the groups that have been without one for longest
      * @param mostLag the followers that have lagged for longest
-     * @param busiest the groups with the most bytes
      */
     public record Groups(
             int count,
@@ -147,11 +127,7 @@ public record RaftStatus(
             long untrackedMessages,
             Map<MemberId, Integer> leaders,
             List<Leaderless> withoutLeader,
-            List<Lag> mostLag,
-            List<Busy> busiest) {}
-
-    /** The appends, heartbeats and votes of a group with their responses, in both directions, over the last 5 to 10 s. */
-    public record Busy(String group, long bytesPerSecond, double messagesPerSecond) {}
+            List<Lag> mostLag) {}
 
     /** A group without a leader. */
     public record Leaderless(String group, Optional<MemberId> lastLeader, double silentSeconds) {}

@@ -10,20 +10,15 @@ import org.jspecify.annotations.Nullable;
 /** The newest elections of all groups. Any thread. Guarded by its own lock, under which no other is taken. */
 final class Timeline {
 
-    /** Each takes about 1 kB of a status that the dashboard reads every second. */
+    /** They are part of a status that the dashboard reads every second. */
     static final int MAX_ELECTIONS = 32;
 
-    private final Links links;
     private final Deque<ObservedElection> elections = new ArrayDeque<>();
     private final LongAdder won = new LongAdder();
 
-    Timeline(Links links) {
-        this.links = links;
-    }
-
     /** @param silentNanos since the last message of the previous leader */
     ObservedElection begin(long group, @Nullable MemberId previousLeader, long silentNanos) {
-        ObservedElection election = new ObservedElection(group, previousLeader, silentNanos, links.recentChanges());
+        ObservedElection election = new ObservedElection(group, previousLeader, silentNanos);
         synchronized (this) {
             elections.addFirst(election);
             if (elections.size() > MAX_ELECTIONS) {

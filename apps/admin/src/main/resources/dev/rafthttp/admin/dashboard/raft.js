@@ -2,7 +2,7 @@
 
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";
-import { bytes, count, list, plural, rate, span, time } from "./words.js";
+import { count, plural, rate, span, time } from "./words.js";
 
 const known = (value, format) => (value === undefined ? "–" : format(value));
 
@@ -64,7 +64,7 @@ function outcome(election, name) {
     return ["warn", `${name(winner)} stayed leader in term ${count(term)}`];
   }
   const took = campaigns > 0 ? ` in ${span((Date.parse(ended) - Date.parse(started)) / 1000)}` : "";
-  const many = campaigns > election.rounds.length ? `, after ${count(campaigns)} campaigns` : "";
+  const many = campaigns > 1 ? `, after ${count(campaigns)} campaigns` : "";
   return ["good", `${name(winner)} won term ${count(term)}${took}${many}`];
 }
 
@@ -82,24 +82,6 @@ function cause({ initiator, transfer, previousLeader, silentSeconds }, name) {
   return `${name(initiator)} started it${silence}.`;
 }
 
-function votes({ candidate, term, preVote, granted, rejected, noResponse }, name) {
-  const parts = [[granted, "yes"], [rejected, "no"], [noResponse, "no response"]]
-    .filter(([voters]) => voters.length > 0)
-    .map(([voters, word]) => `${word} from ${list(voters.map(name))}`);
-  return `${preVote ? "Pre-vote" : "Vote"} for ${name(candidate)} in term ${count(term)}: ${parts.join("; ")}.`;
-}
-
-/** One phrase for each kind of change, with the time of its last. */
-function linksBefore({ before, started }, name) {
-  const phrases = [...new Set(before.map((each) => each.change))].map((change) => {
-    const same = before.filter((each) => each.change === change);
-    const ends = [...new Set(same.map((each) => [name(each.from), name(each.to)].sort().join("\u00a0↔\u00a0")))];
-    const earlier = span((Date.parse(started) - Date.parse(same.at(-1).time)) / 1000);
-    return `${list(ends)} ${{ down: "went down", up: "came up", slow: "became slow" }[change]} ${earlier} before`;
-  });
-  return phrases.length > 0 ? `Links: ${phrases.join("; ")}.` : "No link had changed.";
-}
-
 function showElections({ raft, nameOf }) {
   $("elections").hidden = raft.state === "unknown" && !raft.groups;
   const make = ({ started }) =>
@@ -114,8 +96,7 @@ function showElections({ raft, nameOf }) {
     const [state, words] = outcome(each, nameOf);
     mark(row, "data-state", state);
     write(row.querySelector("b"), raft.groups ? `Group ${each.group}: ${words}` : words);
-    const details = [cause(each, nameOf), linksBefore(each, nameOf), ...each.rounds.map((round) => votes(round, nameOf))];
-    write(row.querySelector("small"), details.join("\n"));
+    write(row.querySelector("small"), cause(each, nameOf));
   });
 }
 
@@ -146,12 +127,6 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   const group = { title: "Group", show: text((each) => each.group) };
   const number = (title, of) => ({ title, show: text(of), isNumber: true });
   showList("leaders", [{ title: "Member", show: text((each) => each.name) }, { title: "Leads", show: share, isNumber: true }], members, (each) => each.id);
-  showList(
-    "busiest",
-    [group, number("Messages/s", (each) => rate(each.messagesPerSecond)), number("Volume", (each) => `${bytes(each.bytesPerSecond)}/s`)],
-    groups.busiest,
-    (each) => each.group,
-  );
   showList(
     "leaderless",
     [group, { title: "Last leader", show: text((each) => known(each.lastLeader, nameOf)) }, number("For", (each) => span(each.silentSeconds))],

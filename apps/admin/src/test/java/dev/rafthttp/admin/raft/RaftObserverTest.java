@@ -9,7 +9,6 @@ import static dev.rafthttp.raftpb.MessageType.MsgProp;
 import static dev.rafthttp.raftpb.MessageType.MsgVote;
 import static dev.rafthttp.raftpb.MessageType.MsgVoteResp;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import com.sun.management.ThreadMXBean;
@@ -20,9 +19,7 @@ import dev.rafthttp.admin.raft.RaftStatus.Follower;
 import dev.rafthttp.admin.raft.RaftStatus.Groups;
 import dev.rafthttp.admin.raft.RaftStatus.Lag;
 import dev.rafthttp.admin.raft.RaftStatus.Leaderless;
-import dev.rafthttp.admin.raft.RaftStatus.LinkChange;
 import dev.rafthttp.admin.raft.RaftStatus.Quorum;
-import dev.rafthttp.admin.raft.RaftStatus.Round;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -142,7 +139,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldRecordInitiatorVotesAndLinksWhenTheLeaderDies() {
+    void shouldRecordInitiatorAndWinnerWhenTheLeaderDies() {
         commit(0, A, 2, 5, B, C);
         setLinks(A, false);
         pass(1_200);
@@ -165,14 +162,6 @@ class RaftObserverTest extends ObserverFixture {
                 .returns(Optional.of(A), Election::previousLeader)
                 .returns(Optional.of(1.2), Election::silentSeconds)
                 .returns(3L, Election::term);
-        assertThat(election().rounds())
-                .containsExactly(
-                        new Round(C, 3, true, List.of(), List.of(B), List.of(A)),
-                        new Round(B, 3, false, List.of(C), List.of(), List.of(A)));
-        assertThat(election().before())
-                .extracting(LinkChange::from, LinkChange::to, LinkChange::change)
-                .hasSize(4)
-                .contains(tuple(B, A, "down"));
     }
 
     @Test
@@ -193,7 +182,6 @@ class RaftObserverTest extends ObserverFixture {
         assertThat(status.unreachable()).containsExactly(B, C);
         assertThat(status.quorum()).contains(new Quorum(3, 2, 1, -1, true));
         assertThat(election().campaigns()).isEqualTo(102);
-        assertThat(election().rounds()).extracting(Round::term).containsExactly(105L, 106L, 107L, 108L);
     }
 
     @Test
@@ -270,7 +258,6 @@ class RaftObserverTest extends ObserverFixture {
         pass(2_000);
 
         Groups groups = observer.status().groups().orElseThrow();
-        assertThat(groups.busiest()).hasSize(10).first().returns("7", RaftStatus.Busy::group);
         assertThat(groups)
                 .isEqualTo(new Groups(
                         91,
@@ -278,12 +265,8 @@ class RaftObserverTest extends ObserverFixture {
                         0,
                         Map.of(A, 60, B, 30, C, 0),
                         List.of(new Leaderless("18446744073709551615", Optional.empty(), 2)),
-                        List.of(new Lag("7", C, 4, 2)),
-                        groups.busiest()));
+                        List.of(new Lag("7", C, 4, 2))));
         assertThat(observer.status().state()).isEqualTo(State.UNKNOWN);
-
-        pass(10_000);
-        assertThat(observer.status().groups().orElseThrow().busiest()).isEmpty();
 
         pass(300_000);
         assertThat(observer.status().groups()).isEmpty();

@@ -221,9 +221,6 @@ final class Crossing implements RaftCallback, PostForwarder {
     @Override
     public void reportSlow(MemberId id, LinkStatus link) {
         events.slow(proxied, id, link);
-        if (link.slow()) {
-            traffic.raft().slow(proxied, id);
-        }
     }
 
     @Override
