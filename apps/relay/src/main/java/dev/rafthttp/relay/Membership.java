@@ -37,7 +37,6 @@ final class Membership {
     private final Map<MemberId, String> names;
     private final Topology topology;
     private final URI api;
-    private final int max;
     private final Set<MemberId> configured;
     private final ChangesFile<RelayMember> file;
     private final Optional<ClusterFile> learned;
@@ -88,7 +87,6 @@ final class Membership {
         this.names = names;
         this.topology = options.topology();
         this.api = options.api().listen();
-        this.max = ApiSettings.MAX_PEERS;
         this.file = MemberDocument.file(folder, topology);
         this.learned = options.discovery().map(any -> new ClusterFile(folder));
         this.isNewlyLearned = options.firstList().isPresent();
@@ -147,6 +145,10 @@ final class Membership {
 
     List<RelayMember> all() {
         return List.copyOf(state.members.values());
+    }
+
+    List<MemberDocument> documents() {
+        return all().stream().map(member -> MemberDocument.of(member, topology)).toList();
     }
 
     Optional<RelayMember> find(MemberId id) {
@@ -241,9 +243,9 @@ final class Membership {
 
     private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
         int count = state.members.size();
-        if (find(member.id()).isEmpty() && count >= max) {
+        if (find(member.id()).isEmpty() && count >= ApiSettings.MAX_PEERS) {
             throw RejectedRequestException.conflict(
-                    count + 1 + " members: expected at most " + max + "");
+                    count + 1 + " members: expected at most " + ApiSettings.MAX_PEERS);
         }
         named(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
             throw new IllegalArgumentException(

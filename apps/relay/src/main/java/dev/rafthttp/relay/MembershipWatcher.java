@@ -307,7 +307,7 @@ final class MembershipWatcher implements AutoCloseable {
     private URI nextHop(ListedMember member, String name, Optional<RelayMember> present) throws NoRouteException {
         MemberId id = member.id();
         Optional<URI> known = present.map(RelayMember::nextHop);
-        String setIt = "; set one with PUT " + RelayApi.MEMBERS + "/" + id;
+        String setIt = "; set one with PUT " + MembersApi.PATH + "/" + id;
         if (topology.isDirect(id)) {
             return known.or(() -> targetsOf(name, member).stream().findFirst())
                     .orElseThrow(() -> new NoRouteException(

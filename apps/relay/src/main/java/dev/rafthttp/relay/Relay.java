@@ -3,24 +3,12 @@ package dev.rafthttp.relay;
 import com.google.gson.JsonObject;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.api.AdminApi;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.admin.events.EventsApi;
-import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.admin.http.ApiServer;
-import dev.rafthttp.admin.http.Health;
-import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.ReaderLimit;
-import dev.rafthttp.admin.metrics.MetricsApi;
-import dev.rafthttp.admin.raft.RaftObserver;
-import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
-import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.proxy.MemberProxies;
 import dev.rafthttp.relay.threads.RelayThreads;
@@ -33,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,17 +32,12 @@ public final class Relay implements Service {
     private final RelayOptions options;
     private final Directories folders;
     private final RelayThreads threads = new RelayThreads();
-    private final PrometheusMetrics metrics = new PrometheusMetrics();
-    private final EventLog log = new EventLog();
-    private final SafetyWatch safety;
+    private final Instruments instruments;
     private final Traffic traffic;
-    private final EventsApi events = new EventsApi(log);
-    private final Optional<FaultInjector> faults;
     private final MemberProxies proxies;
     private final Membership membership;
     private final Optional<MembershipWatcher> watcher;
-    private final Health health;
-    private final ApiServer api;
+    private final AdminApi api;
 
     /**
      * @throws StateFileException if there is a file of members that cannot be read
@@ -69,53 +53,30 @@ public final class Relay implements Service {
         Map<MemberId, String> names = new ConcurrentHashMap<>();
         options = given.withTopology(given.topology().withMemberNames(id -> names.getOrDefault(id, id.toString())));
         folders = new Directories("the relay of cluster " + options.topology().cluster());
-        safety = new SafetyWatch(options.experiment(), log);
-        traffic = new Traffic(
-                metrics::of,
-                new Tap(routed -> {
-                    watch.accept(routed.message());
-                    safety.saw(routed);
-                }),
-                new RaftObserver(options.topology().local()));
-        faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
+        instruments = Instruments.of(
+                options.experiment(), options.topology().local(), routed -> watch.accept(routed.message()));
+        traffic = new Traffic(instruments);
         proxies = new MemberProxies(
                 options.topology(),
                 traffic,
-                log,
+                instruments.events(),
                 threads,
                 options.shutdownGrace(),
                 options.transport(),
-                faults,
+                instruments.faults(),
                 uploads());
         membership = read(names);
         watcher = options.discovery()
                 .map(discovery ->
                         new MembershipWatcher(options, discovery, membership, traffic.raft()::voters, threads));
-        MetricsApi metricsApi = new MetricsApi(
-                metrics,
-                traffic.raft(),
-                safety.metrics(RelayMetrics.of(membership, this::unrouted, traffic, proxies)));
-        health = new Health(proxies::threads);
-        RelayApi handler = new RelayApi(
-                options.topology(),
-                membership,
-                id -> watcher.flatMap(cluster -> cluster.nameOf(id)),
-                new RelayStatus(options.topology(), membership, this::unrouted, proxies, traffic, log.run()),
-                events,
-                traffic.tap(),
-                safety,
-                new FaultsApi(faults, membership::named),
-                proxies::uplinks,
-                metricsApi,
-                health,
-                Json.version(ServerVersion.DEFAULT));
-        api = new ApiServer(
-                options.api().listen(),
-                options.api().token(),
-                options.api().tls(),
-                new ReaderLimit(
-                        ApiSettings.MAX_READERS, handler, Tap.PATH, EventsApi.PATH),
-                ApiSettings.MAX_CONNECTIONS);
+        String run = instruments.events().run();
+        api = new AdminApi(
+                options.api(),
+                instruments,
+                new RelayStatus(options.topology(), membership, this::unrouted, proxies, traffic, run),
+                ServerVersion.DEFAULT,
+                new MembersApi(options.topology(), membership, id -> watcher.flatMap(cluster -> cluster.nameOf(id))),
+                UnaryOperator.identity());
     }
 
     /** The directory for the uploads of other relays, if there are any and the quota is not 0. */
@@ -155,7 +116,6 @@ public final class Relay implements Service {
         threads.start();
         membership.start();
         watcher.ifPresent(MembershipWatcher::start);
-        health.start();
         api.start();
         folders.keep();
         LOG.info(
@@ -171,8 +131,7 @@ public final class Relay implements Service {
 
     @Override
     public void drain() {
-        health.drain();
-        log.draining(grace());
+        api.drain(grace());
     }
 
     @Override
@@ -192,17 +151,17 @@ public final class Relay implements Service {
      * @throws IllegalArgumentException naming every error
      */
     public void addFaults(JsonObject plan) {
-        faults.orElseThrow().add(plan, membership::named);
+        instruments.faults().orElseThrow().add(plan, membership::named);
     }
 
     /** Ends all faults. */
     public void endFaults() {
-        faults.orElseThrow().clear();
+        instruments.faults().orElseThrow().clear();
     }
 
     /** What was found so far of Raft's safety; empty if nothing is checked. */
     public Optional<SafetyReport> safety() {
-        return safety.report();
+        return instruments.safety().report();
     }
 
     Membership membership() {
@@ -219,14 +178,10 @@ public final class Relay implements Service {
 
     @Override
     public void close() {
-        health.close();
         watcher.ifPresent(MembershipWatcher::close);
         membership.close();
         // Before the member proxies, whose end would otherwise cause an event for every lane.
-        events.close();
-        traffic.tap().close();
         api.close();
-        faults.ifPresent(FaultInjector::close);
         proxies.close();
         threads.close();
         folders.close();

@@ -2,7 +2,9 @@ package dev.rafthttp.relay;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.json.PeerDocument;
@@ -15,15 +17,17 @@ import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.traffic.DirectionCounts;
 import dev.rafthttp.relay.traffic.MemberPair;
 import dev.rafthttp.relay.traffic.Traffic;
+import io.prometheus.metrics.model.registry.Collector;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/** Collects from all parts of a relay what {@code GET /v1/status} returns. Any thread. */
-final class RelayStatus {
+/** Collects what {@code GET /v1/status} and the other endpoints show. Any thread. */
+final class RelayStatus implements AdminApi.Subject {
     private final Topology topology;
     private final Membership membership;
     private final Supplier<List<Unrouted>> unrouted;
@@ -111,12 +115,34 @@ final class RelayStatus {
         this.run = run;
     }
 
-    /**
-     * The present status, as an object to be written in JSON.
-     *
-     * @param refused the number of refused requests to the API, by the status of the response
-     */
-    Object whole(Map<Integer, Long> refused) {
+    @Override
+    public List<Collector> metrics() {
+        return RelayMetrics.of(membership, unrouted, traffic, proxies);
+    }
+
+    @Override
+    public Map<String, Executor> threads() {
+        return proxies.threads();
+    }
+
+    /** The API opens after all frontends, so nothing can be missing. */
+    @Override
+    public Optional<String> notReady() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<MemberId> named(String name) {
+        return membership.named(name);
+    }
+
+    @Override
+    public Optional<RaftTransport> snapshotSender() {
+        return proxies.uplinks();
+    }
+
+    @Override
+    public Object status(Map<Integer, Long> refused) {
         List<Counts> directions = traffic.directions().entrySet().stream()
                 .map(each -> Counts.of(Optional.of(each.getKey()), each.getValue()))
                 .toList();
@@ -130,9 +156,7 @@ final class RelayStatus {
                 run,
                 problems(raft, withoutRoute),
                 raft,
-                membership.all().stream()
-                        .map(member -> MemberDocument.of(member, topology))
-                        .toList(),
+                membership.documents(),
                 withoutRoute,
                 proxies.removed(),
                 sum(directions, others, Counts::decodeErrors),

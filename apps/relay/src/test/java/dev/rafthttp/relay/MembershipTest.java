@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.CannotListenException;
@@ -39,7 +41,7 @@ class MembershipTest {
     private final RelayOptions options = Relays.options(MEMBER);
     private final MemberProxies proxies = new MemberProxies(
             options.topology(),
-            new Traffic(),
+            new Traffic(Instruments.of(Experiment.NONE, Optional.empty())),
             new EventLog(),
             new RelayThreads(),
             Duration.ofSeconds(2),

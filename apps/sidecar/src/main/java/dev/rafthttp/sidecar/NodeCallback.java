@@ -7,14 +7,13 @@ import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.admin.raft.RaftObserver;
-import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.sidecar.messages.DroppedGroups;
 import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -24,40 +23,36 @@ import java.util.function.Function;
  */
 public final class NodeCallback implements RaftCallback {
     private final Function<Envelope, CompletionStage<Void>> node;
-    private final RemovedMembers removed;
+    private final Set<MemberId> removed;
     private final NodeEvents events;
     private final DroppedGroups dropped;
-    private final Tap tap;
-    private final RaftObserver raft;
+    private final Instruments instruments;
     private final MemberId member;
 
     /**
      * @param node takes each message, with the peer that sent it
-     * @param tap gets a copy of each message
-     * @param raft is shown each message
+     * @param instruments are shown each message
      * @param member the node's own ID
      */
     public NodeCallback(
             Function<Envelope, CompletionStage<Void>> node,
-            RemovedMembers removed,
+            Set<MemberId> removed,
             NodeEvents events,
             DroppedGroups dropped,
-            Tap tap,
-            RaftObserver raft,
+            Instruments instruments,
             MemberId member) {
         this.node = node;
         this.removed = removed;
         this.events = events;
         this.dropped = dropped;
-        this.tap = tap;
-        this.raft = raft;
+        this.instruments = instruments;
         this.member = member;
     }
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        tap.saw(RoutedMessage.receivedBy(member, envelope));
-        raft.saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+        instruments.tap().saw(RoutedMessage.receivedBy(member, envelope));
+        instruments.raft().saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
         return node.apply(envelope);
     }
 

@@ -2,49 +2,45 @@ package dev.rafthttp.sidecar;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.UrlHost;
+import dev.rafthttp.admin.api.AdminApi;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.admin.events.EventsApi;
 import dev.rafthttp.admin.faults.FaultInjector;
-import dev.rafthttp.admin.faults.FaultsApi;
-import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.admin.http.Health;
-import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.admin.http.ReaderLimit;
-import dev.rafthttp.admin.http.SnapshotRateApi;
-import dev.rafthttp.admin.metrics.MetricsApi;
-import dev.rafthttp.admin.raft.RaftObserver;
-import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.state.Directories;
-import dev.rafthttp.admin.tap.Tap;
-import dev.rafthttp.metrics.export.PrometheusMetrics;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
 import dev.rafthttp.sidecar.messages.DroppedGroups;
+import dev.rafthttp.sidecar.messages.MessagesApi;
 import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.sidecar.messages.NodeFaults;
 import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
+import dev.rafthttp.sidecar.messages.NodePath;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecar.messages.Readers;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.PeersApi;
-import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.sidecar.snapshots.OutgoingSnapshots;
 import dev.rafthttp.sidecar.snapshots.ReceivedSnapshots;
 import dev.rafthttp.sidecar.snapshots.SnapshotEvents;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
 import dev.rafthttp.sidecar.snapshots.SourceDirectory;
 import dev.rafthttp.sidecar.status.NodeStatus;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.server.Handler;
@@ -61,21 +57,13 @@ public final class Sidecar implements Service {
     private final SidecarOptions options;
     private final Directories folders;
     private final NodeInbox inbox;
-    private final Optional<FaultInjector> faults;
-    private final RemovedMembers removed = new RemovedMembers();
-    private final SafetyWatch safety;
-    private final Tap tap;
-    private final RaftObserver raft;
-    private final PrometheusMetrics metrics = new PrometheusMetrics();
-    private final EventLog log = new EventLog();
-    private final EventsApi events;
+    private final Instruments instruments;
     private final ReceivedSnapshots snapshotStore;
     private final Peers peers;
     private final JettyRaftTransport transport;
     private final Outgoing outgoing;
     private final NodeLink link;
-    private final Health health;
-    private final ApiServer api;
+    private final AdminApi api;
     private final Drain drain;
 
     /**
@@ -97,20 +85,15 @@ public final class Sidecar implements Service {
         HeapLimits limits = options.transport().limits();
         inbox = new NodeInbox(limits.queueBytes(), this::backlogFull);
         folders = new Directories("the sidecar of member " + options.member());
-        safety = new SafetyWatch(options.experiment(), log);
-        tap = new Tap(safety::saw);
-        raft = new RaftObserver(Optional.of(options.member()));
-        NodeEvents nodeEvents = new NodeEvents(log, options.member(), cluster.names());
-        events = new EventsApi(log);
-        faults = options.experiment().makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty();
-        Optional<NodeFaults> nodeFaults = faults.map(made -> new NodeFaults(made, options.member()));
+        instruments = Instruments.of(options.experiment(), Optional.of(options.member()));
+        NodeEvents nodeEvents = new NodeEvents(instruments.events(), options.member(), cluster.names());
+        Set<MemberId> removed = ConcurrentHashMap.newKeySet();
         NodeCallback node = new NodeCallback(
-                nodeFaults.map(made -> made.before(inbox::put)).orElse(inbox::put),
+                instruments.faults().map(this::deliverWith).orElse(inbox::put),
                 removed,
                 nodeEvents,
                 new DroppedGroups(nodeEvents, this::later),
-                tap,
-                raft,
+                instruments,
                 options.member());
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
                 folders.take(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()),
@@ -125,16 +108,9 @@ public final class Sidecar implements Service {
                 cluster.dialect(),
                 removed,
                 cluster.peers(),
-                folders.take(Directories.STATE_DIR, options.storage().stateDir()),
-                ApiSettings.MAX_PEERS));
+                folders.take(Directories.STATE_DIR, options.storage().stateDir())));
         outgoing = new Outgoing(
-                options.member(),
-                peers,
-                nodeFaults.map(made -> made.before(transport.streams())).orElse(transport.streams()),
-                nodeEvents,
-                tap,
-                raft,
-                limits.receiveBytes());
+                options.member(), peers, transport.streams(), nodeEvents, instruments, limits.receiveBytes());
         link = options.callback()
                 .<NodeLink>map(to -> new CallbackPoster(to.url(), options.api().token(), to.trustedCa(), inbox))
                 .orElseGet(() -> new Readers(inbox));
@@ -146,30 +122,20 @@ public final class Sidecar implements Service {
                 new SourceDirectory(options.snapshotSourceDir()),
                 ApiSettings.MAX_CONNECTIONS / 2);
         drain = new Drain(transport, inbox, link, snapshots);
-        NodeStatus status = new NodeStatus(transport, inbox, link, outgoing, raft, log, cluster.names());
-        MetricsApi metricsApi = new MetricsApi(metrics, raft, safety.metrics(status.metrics()));
-        health = new Health(transport::threads);
-        Handler handler = new NodeApi(
-                outgoing,
-                link,
+        NodeStatus status = new NodeStatus(transport, inbox, link, outgoing, instruments, cluster.names());
+        Handler endpoints = new Handler.Sequence(
+                new MessagesApi(outgoing, link),
                 new PeersApi(peers, cluster.dialect()),
-                status,
-                events,
-                new SnapshotsApi(snapshots, snapshotStore, SNAPSHOT_MAX_AGE),
-                tap,
-                safety,
-                new FaultsApi(faults, cluster.names()::named),
-                new SnapshotRateApi(transport::snapshotRate, transport::setSnapshotRate),
-                metricsApi,
-                health,
-                Json.version(cluster.version()));
-        api = new ApiServer(
-                options.api().listen(),
-                options.api().token(),
-                options.api().tls(),
-                around.apply(new ReaderLimit(
-                        ApiSettings.MAX_READERS, handler, Tap.PATH, EventsApi.PATH)),
-                ApiSettings.MAX_CONNECTIONS);
+                new SnapshotsApi(snapshots, snapshotStore, SNAPSHOT_MAX_AGE));
+        api = new AdminApi(options.api(), instruments, status, cluster.version(), endpoints, around);
+    }
+
+    private Function<Envelope, CompletionStage<Void>> deliverWith(FaultInjector faults) {
+        return envelope -> {
+            RoutedMessage routed = RoutedMessage.receivedBy(options.member(), envelope);
+            return faults.pass(
+                    routed, new NodePath(transport.streams(), Direction.INBOUND, routed, () -> inbox.put(envelope)));
+        };
     }
 
     private void backlogFull(Envelope received) {
@@ -189,9 +155,9 @@ public final class Sidecar implements Service {
                 .serverVersion(cluster.version())
                 .groups(true)
                 .closeTimeout(options.grace())
-                .listener(metrics.of(options.member()))
+                .listener(instruments.metrics().of(options.member()))
                 .listener(node.metrics())
-                .listener(raft.linksOf(options.member()))
+                .listener(instruments.raft().linksOf(options.member()))
                 .listener(progress)
                 .snapshots(snapshotStore);
         for (URI url : cluster.self().listen()) {
@@ -216,7 +182,6 @@ public final class Sidecar implements Service {
             throw new CannotListenException(options.cluster().self().listen(), e);
         }
         link.start();
-        health.start();
         api.start();
         folders.keep();
         SidecarOptions.Cluster cluster = options.cluster();
@@ -243,8 +208,7 @@ public final class Sidecar implements Service {
     @Override
     public void drain() {
         drain.begin();
-        health.drain();
-        log.draining(grace());
+        api.drain(grace());
     }
 
     /** A node that has exited may have left its last messages in a post that is not read to its end yet. */
@@ -286,14 +250,10 @@ public final class Sidecar implements Service {
     }
 
     private void end() {
-        health.close();
         inbox.close();
         link.close();
-        // Before the transport, whose end would otherwise cause an event for every peer.
-        events.close();
-        faults.ifPresent(FaultInjector::close);
+        api.detach();
         transport.close();
-        tap.close();
         api.close();
         folders.close();
     }

@@ -97,7 +97,7 @@ public final class Health implements AutoCloseable {
     public void handle(Request request, Response response, Callback callback) {
         List<String> stuck = stuck();
         if (stuck.isEmpty()) {
-            Json.get(request, response, callback, Json.ok());
+            Json.get(request, response, callback, Map.of("ok", true));
         } else if (Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             Json.error(
                     response,

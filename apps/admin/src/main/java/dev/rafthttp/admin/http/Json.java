@@ -1,8 +1,6 @@
 package dev.rafthttp.admin.http;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.ServerVersion;
-import dev.rafthttp.admin.config.Version;
 import dev.rafthttp.admin.json.Documents;
 import java.util.List;
 import org.eclipse.jetty.http.HttpHeader;
@@ -18,10 +16,6 @@ import org.jspecify.annotations.Nullable;
 public final class Json {
     private Json() {}
 
-    private record Ok(boolean ok) {}
-
-    private record Versions(String etcdserver, String etcdcluster, String rafthttp) {}
-
     /**
      * Handles {@code GET} and {@code HEAD}, and refuses other methods.
      *
@@ -31,16 +25,6 @@ public final class Json {
         if (isAllowed(request, response, callback, "GET", "HEAD")) {
             respond(response, callback, HttpStatus.OK_200, document);
         }
-    }
-
-    /** The document {@code {"ok": true}}. */
-    public static Object ok() {
-        return new Ok(true);
-    }
-
-    /** The document of {@code GET /version}: the announced and the lowest accepted etcd version, and this project's. */
-    public static Object version(ServerVersion announced) {
-        return new Versions(announced.toString(), ServerVersion.MIN_CLUSTER.toString(), Version.text());
     }
 
     /** Responds with a document. */

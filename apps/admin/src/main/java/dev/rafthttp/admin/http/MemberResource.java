@@ -6,12 +6,13 @@ import dev.rafthttp.admin.config.CannotRunException;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Handles one member of a list by its ID: {@code GET}, {@code PUT} and {@code DELETE} of {@code LIST/HEX}. */
-public abstract class MemberResource {
+/** Handles a list of members, and {@code GET}, {@code PUT} and {@code DELETE} of {@code LIST/HEX}. */
+public abstract class MemberResource extends Handler.Abstract {
     private final String list;
     private final String kind;
 
@@ -23,6 +24,9 @@ public abstract class MemberResource {
         this.list = list;
         this.kind = kind;
     }
+
+    /** Handles a request for the whole list. */
+    protected abstract void handleList(Request request, Response response, Callback callback);
 
     /** Describes the expected body of a PUT, for errors. */
     protected abstract String form(MemberId id);
@@ -49,24 +53,24 @@ public abstract class MemberResource {
      */
     protected abstract void remove(MemberId id);
 
-    /**
-     * Handles a request. A PUT gets a response when its body has arrived.
-     *
-     * @param hex the part of the path after the list
-     */
-    public final void handle(String hex, Request request, Response response, Callback callback) {
-        if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT", "DELETE")) {
-            return;
+    @Override
+    public final boolean handle(Request request, Response response, Callback callback) {
+        String path = Request.getPathInContext(request);
+        if (path.equals(list)) {
+            handleList(request, response, callback);
+        } else if (!path.startsWith(list + "/")) {
+            return false;
+        } else if (Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT", "DELETE")) {
+            try {
+                handleOne(PathId.parse(path.substring(list.length() + 1)), request, response, callback);
+            } catch (IllegalArgumentException | CannotRunException e) {
+                Rejections.respond(request, response, callback, Json.statusOf(e), Json.errorOf(e.getMessage()));
+            }
         }
-        try {
-            handle(PathId.parse(hex), request, response, callback);
-        } catch (IllegalArgumentException | CannotRunException e) {
-            Rejections.respond(
-                    request, response, callback, Json.statusOf(e), Json.errorOf(String.valueOf(e.getMessage())));
-        }
+        return true;
     }
 
-    private void handle(MemberId id, Request request, Response response, Callback callback) {
+    private void handleOne(MemberId id, Request request, Response response, Callback callback) {
         if (HttpMethod.PUT.is(request.getMethod())) {
             JsonBody.read(
                     request,

@@ -4,8 +4,6 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.rafthttp.RaftTransport;
-import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -27,26 +25,20 @@ public final class SnapshotRateApi {
     private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + RaftTransport.MIN_SNAPSHOT_RATE
             + " to " + MAX_RATE + ", or 0 for no limit";
 
-    private final LongSupplier rate;
-    private final LongConsumer setter;
-
     private record Rate(long bytesPerSecond) {}
 
-    /** @param setter gets only valid rates */
-    public SnapshotRateApi(LongSupplier rate, LongConsumer setter) {
-        this.rate = rate;
-        this.setter = setter;
-    }
+    private SnapshotRateApi() {}
 
     /** Handles a request. */
-    public void handle(Request request, Response response, Callback callback) {
+    public static void handle(RaftTransport transport, Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
             return;
         }
-        Runnable respond = () -> Json.respond(response, callback, HttpStatus.OK_200, new Rate(rate.getAsLong()));
+        Runnable respond = () ->
+                Json.respond(response, callback, HttpStatus.OK_200, new Rate(transport.snapshotRate()));
         if (HttpMethod.PUT.is(request.getMethod())) {
             JsonBody.read(request, response, callback, FORM, body -> {
-                setter.accept(parse(body));
+                transport.setSnapshotRate(parse(body));
                 respond.run();
             });
         } else {

@@ -2,10 +2,10 @@ package dev.rafthttp.admin.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
@@ -49,7 +49,7 @@ public class LastEventIdFuzzTest {
         EventLog log = new EventLog();
         EventLog.Buffer buffer = log.keepingAll();
         for (int i = 0; i < EVENTS; i++) {
-            buffer.add("happened", Json.ok());
+            buffer.add("happened", Map.of("ok", true));
         }
         return log;
     }

@@ -14,6 +14,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -40,7 +41,7 @@ class CrowdedApiTest {
             if (Request.getPathInContext(request).equals("/last")) {
                 response.write(false, null, Callback.NOOP);
             } else {
-                Json.respond(response, callback, 200, Json.ok());
+                Json.respond(response, callback, 200, Map.of("ok", true));
             }
             return true;
         }

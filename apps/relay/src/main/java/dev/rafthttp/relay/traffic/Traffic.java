@@ -3,6 +3,7 @@ package dev.rafthttp.relay.traffic;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.MessageType;
@@ -12,11 +13,9 @@ import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 
 /**
  * Counts what has passed the relay, by direction: on streams, as the transports report, and in posts. Messages between members that
@@ -29,34 +28,20 @@ public final class Traffic {
     private final Set<MemberId> known = ConcurrentHashMap.newKeySet();
     private final Map<MemberPair, DirectionCounts> directions = new ConcurrentHashMap<>();
     private final DirectionCounts others = new DirectionCounts();
-    private final Tap tap;
-    private final RaftObserver raft;
-    private final Function<MemberId, TransportListener> metrics;
+    private final Instruments instruments;
 
-    /** Counts what passes, and nothing else. */
-    public Traffic() {
-        this(any -> TransportListener.NONE, new Tap(), new RaftObserver(Optional.empty()));
+    public Traffic(Instruments instruments) {
+        this.instruments = instruments;
     }
 
-    /**
-     * @param metrics receive everything that the transport that proxies a member counts
-     * @param tap is shown each message once, when it has come from its sender
-     * @param raft is shown each message that is passed on, and the links
-     */
-    public Traffic(Function<MemberId, TransportListener> metrics, Tap tap, RaftObserver raft) {
-        this.metrics = metrics;
-        this.tap = tap;
-        this.raft = raft;
-    }
-
-    /** Shows the messages to its readers. */
+    /** Is shown each message once, when it has come from its sender. */
     public Tap tap() {
-        return tap;
+        return instruments.tap();
     }
 
-    /** What the messages show of Raft. */
+    /** Is shown each message that is passed on, and the links. */
     public RaftObserver raft() {
-        return raft;
+        return instruments.raft();
     }
 
     /** From now on a member's messages are counted by themselves. */
@@ -96,7 +81,7 @@ public final class Traffic {
             }
 
         };
-        return List.of(counts, metrics.apply(proxied), raft.linksOf(proxied));
+        return List.of(counts, instruments.metrics().of(proxied), raft().linksOf(proxied));
     }
 
     private record StreamCounts(DirectionCounts in, DirectionCounts out) implements PeerListener {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.relay.fixture.Relays;
@@ -62,7 +64,7 @@ class MemberProxiesTest {
     private MemberProxies proxies() {
         return new MemberProxies(
                 Relays.alone(),
-                new Traffic(),
+                new Traffic(Instruments.of(Experiment.NONE, Optional.empty())),
                 new EventLog(),
                 threads,
                 Duration.ofSeconds(2),

@@ -3,6 +3,9 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
@@ -11,6 +14,7 @@ import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.support.Messages;
 import java.util.List;
@@ -24,6 +28,7 @@ public final class Outgoing {
     private final StreamControl streams;
     private final Tap tap;
     private final RaftObserver raft;
+    private final @Nullable FaultInjector faults;
     private final MemberId member;
     private final UnsentMessages unsent;
     private final PostMemory posted;
@@ -33,8 +38,8 @@ public final class Outgoing {
     /**
      * @param member the node's own ID
      * @param events is told which messages are not sent
-     * @param tap is shown the messages that are sent
-     * @param raft is also shown those that are dropped, because a campaign that reaches nobody tells the most
+     * @param instruments the tap is shown the messages that are sent. The Raft observer is also shown those that are
+     *     dropped, because a campaign that reaches nobody tells the most
      * @param receiveBytes bytes of memory for everything that is received. Posts of the node may take half of it
      */
     public Outgoing(
@@ -42,13 +47,13 @@ public final class Outgoing {
             Peers peers,
             StreamControl streams,
             NodeEvents events,
-            Tap tap,
-            RaftObserver raft,
+            Instruments instruments,
             long receiveBytes) {
         this.peers = peers;
         this.streams = streams;
-        this.tap = tap;
-        this.raft = raft;
+        this.tap = instruments.tap();
+        this.raft = instruments.raft();
+        this.faults = instruments.faults().orElse(null);
         this.member = member;
         this.unsent = new UnsentMessages(events);
         this.posted = new PostMemory(receiveBytes / 2);
@@ -115,10 +120,26 @@ public final class Outgoing {
         raft.saw(routed.group(), member.value(), routed.to(), routed.message());
         Envelope envelope = routed.toEnvelope();
         unflushed.add(envelope);
-        boolean isQueued = streams.enqueue(envelope);
+        boolean isQueued = faults == null ? streams.enqueue(envelope) : enqueueWith(faults, routed, envelope);
         if (isQueued) {
             tap.saw(routed);
         }
+        return isQueued;
+    }
+
+    private boolean enqueueWith(FaultInjector injector, RoutedMessage routed, Envelope envelope) {
+        NodePath toPeer = new NodePath(streams, Direction.OUTBOUND, routed, () -> {
+            // If there is no capacity, the transport drops the message and reports it.
+            if (streams.enqueue(envelope)) {
+                streams.flush(envelope);
+            }
+            return RaftCallback.TAKEN;
+        });
+        if (injector.fault(routed, routed.lane(), toPeer).isPresent()) {
+            return true;
+        }
+        boolean isQueued = streams.enqueue(envelope);
+        injector.passed(routed);
         return isQueued;
     }
 

@@ -12,12 +12,12 @@ import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;
 
 /** Reads the body of a {@code POST /v1/messages} with frames. Each message is sent as soon as all of it has arrived. */
-public final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
+final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private final PostedMessages posted;
     private final NodeFrameDecoder decoder;
     private long offset;
 
-    public PostedFrames(PostedMessages posted) {
+    PostedFrames(PostedMessages posted) {
         this.posted = posted;
         this.decoder = posted.newDecoder();
     }

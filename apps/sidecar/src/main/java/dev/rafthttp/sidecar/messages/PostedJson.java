@@ -14,7 +14,7 @@ import org.eclipse.jetty.http.HttpStatus;
  * Reads the body of a {@code POST /v1/messages} with JSON. Each message is sent as soon as its whole object has
  * arrived.
  */
-public final class PostedJson implements RequestBody.Sink {
+final class PostedJson implements RequestBody.Sink {
     /** The largest message in JSON. Larger messages must be sent as frames. */
     static final int MAX_BYTES = Math.min(16 << 20, HeapLimits.OF_JVM.postBytes());
 
@@ -22,7 +22,7 @@ public final class PostedJson implements RequestBody.Sink {
     private final ObjectSplitter objects;
     private boolean isAny;
 
-    public PostedJson(PostedMessages posted) {
+    PostedJson(PostedMessages posted) {
         this.posted = posted;
         this.objects = new ObjectSplitter(MAX_BYTES, posted.newCharge(), this::send);
     }

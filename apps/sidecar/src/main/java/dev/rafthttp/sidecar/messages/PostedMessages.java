@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * of the body is still read. Bytes that are not a message end the request, because nobody knows where the next message
  * would begin.
  */
-public final class PostedMessages {
+final class PostedMessages {
     private static final RateLimitedLogger SHORTAGES = new RateLimitedLogger(PostedMessages.class);
 
     private final Outgoing outgoing;
@@ -49,7 +49,7 @@ public final class PostedMessages {
     private record Account(
             Optional<String> error, long accepted, long dropped, Optional<Map<String, String>> reasons) {}
 
-    public PostedMessages(Outgoing outgoing, Request request, Response response, Callback callback) {
+    PostedMessages(Outgoing outgoing, Request request, Response response, Callback callback) {
         this.outgoing = outgoing;
         this.request = request;
         this.response = response;
@@ -126,7 +126,7 @@ public final class PostedMessages {
     }
 
     /** Responds with an error, and with the counts, because the messages before the error have been sent. */
-    public void refuse(int status, String error) {
+    void refuse(int status, String error) {
         Rejections.refuse(request, response, callback, status, withCounts(error));
     }
 

@@ -4,6 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.http.RejectedRequestException;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.admin.state.StateFileException;
@@ -25,10 +26,9 @@ import java.util.function.Function;
 public final class Peers {
     private final RaftTransport transport;
     private final MemberId member;
-    private final int max;
     private final ChangesFile<NodePeer> file;
     private ChangesFile.Changes<NodePeer> changes;
-    private final RemovedMembers removed;
+    private final Set<MemberId> removed;
     private final Map<Long, NodePeer> peers = new ConcurrentHashMap<>();
 
     /**
@@ -38,10 +38,9 @@ public final class Peers {
      * @param member the ID of this member
      * @param cluster the ID of its cluster
      * @param usual the dialect of peers that are added without one
-     * @param removed gets the members that have been removed
+     * @param removed gets the members that have been removed; thread-safe
      * @param configured the peers that the options name
      * @param stateDir the directory in which changes are kept
-     * @param max how many peers the API may set
      * @throws StateFileException if there is a file of peers that cannot be read, or belongs to another cluster
      */
     public Peers(
@@ -49,11 +48,9 @@ public final class Peers {
             MemberId member,
             ClusterId cluster,
             Dialect usual,
-            RemovedMembers removed,
+            Set<MemberId> removed,
             List<NodePeer> configured,
-            Path stateDir,
-            int max) {
-        this.max = max;
+            Path stateDir) {
         this.transport = transport;
         this.member = member;
         this.removed = removed;
@@ -96,7 +93,7 @@ public final class Peers {
 
     /** All removed members, sorted by ID. */
     List<MemberId> allRemoved() {
-        return removed.all();
+        return removed.stream().sorted().toList();
     }
 
     /**
@@ -159,17 +156,13 @@ public final class Peers {
         commit(ChangesFile.Changes.whole(byId, allRemoved));
         // This comes first: otherwise a removed member would for a moment be told that it is unknown, and not that it
         // is removed.
-        allRemoved.forEach(removed::add);
+        removed.addAll(allRemoved);
         for (NodePeer peer : all()) {
             if (!byId.containsKey(peer.id())) {
                 forget(peer.id());
             }
         }
-        for (MemberId id : removed.all()) {
-            if (!allRemoved.contains(id)) {
-                removed.remove(id);
-            }
-        }
+        removed.retainAll(allRemoved);
         all.forEach(this::set);
     }
 
@@ -179,9 +172,8 @@ public final class Peers {
     }
 
     private void checkNumber(int all) {
-        if (all > max) {
-            throw RejectedRequestException.conflict(
-                    all + " peers: expected at most " + max + "");
+        if (all > ApiSettings.MAX_PEERS) {
+            throw RejectedRequestException.conflict(all + " peers: expected at most " + ApiSettings.MAX_PEERS);
         }
     }
 
@@ -207,10 +199,5 @@ public final class Peers {
     private void forget(MemberId id) {
         peers.remove(id.value());
         transport.removePeer(id);
-    }
-
-    @Override
-    public String toString() {
-        return "peers " + all() + ", removed " + removed.all();
     }
 }

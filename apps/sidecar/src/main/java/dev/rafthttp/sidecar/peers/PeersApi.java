@@ -30,8 +30,8 @@ public final class PeersApi extends MemberResource {
         this.usual = usual;
     }
 
-    /** Handles a request for the whole list. A PUT gets a response when its whole body has been read. */
-    public void handleAll(Request request, Response response, Callback callback) {
+    @Override
+    protected void handleList(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
             return;
         }

@@ -3,14 +3,15 @@ package dev.rafthttp.sidecar.status;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.admin.api.AdminApi;
+import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
-import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.metrics.Collectors;
-import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.messages.NodeInbox;
@@ -21,15 +22,15 @@ import io.prometheus.metrics.model.registry.Collector;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /** Collects the status of all parts of a sidecar for {@code GET /v1/status} and {@code /metrics}. Any thread. */
-public final class NodeStatus {
+public final class NodeStatus implements AdminApi.Subject {
     private final JettyRaftTransport transport;
     private final NodeInbox inbox;
     private final NodeLink link;
     private final Outgoing outgoing;
-    private final RaftObserver raft;
-    private final EventLog events;
+    private final Instruments instruments;
     private final MemberNames names;
 
     /**
@@ -63,35 +64,46 @@ public final class NodeStatus {
             long rejected,
             Map<DropReason, Long> dropped) {}
 
-    /**
-     * @param events the events of this run
-     * @param names the names of members
-     */
     public NodeStatus(
             JettyRaftTransport transport,
             NodeInbox inbox,
             NodeLink link,
             Outgoing outgoing,
-            RaftObserver raft,
-            EventLog events,
+            Instruments instruments,
             MemberNames names) {
         this.outgoing = outgoing;
         this.transport = transport;
         this.inbox = inbox;
         this.link = link;
-        this.raft = raft;
-        this.events = events;
+        this.instruments = instruments;
         this.names = names;
     }
 
-    /**
-     * The whole status, as a document.
-     *
-     * @param refused how many requests to the API were refused, by HTTP status
-     */
-    public Object whole(Map<Integer, Long> refused) {
+    @Override
+    public Map<String, Executor> threads() {
+        return transport.threads();
+    }
+
+    /** Only the node can be missing, because the sidecar listens for peers before it opens its API. */
+    @Override
+    public Optional<String> notReady() {
+        return link.isAttached() ? Optional.empty() : Optional.of("no node is attached: expected " + link.expected());
+    }
+
+    @Override
+    public Optional<MemberId> named(String name) {
+        return names.named(name);
+    }
+
+    @Override
+    public Optional<RaftTransport> snapshotSender() {
+        return Optional.of(transport);
+    }
+
+    @Override
+    public Object status(Map<Integer, Long> refused) {
         TransportStatus status = transport.status();
-        RaftStatus observed = raft.status();
+        RaftStatus observed = instruments.raft().status();
         Node node = node();
         Diagnosis diagnosis = new Diagnosis(member -> names.find(member).orElseGet(member::toString));
         status.removed().ifPresent(diagnosis::removed);
@@ -103,7 +115,7 @@ public final class NodeStatus {
                 names.find(status.member()),
                 status.cluster(),
                 status.removed(),
-                events.run(),
+                instruments.events().run(),
                 diagnosis.problems(observed, List.of(status)),
                 observed,
                 node,
@@ -115,7 +127,7 @@ public final class NodeStatus {
                         .toList());
     }
 
-    /** The same numbers for Prometheus. */
+    @Override
     public List<Collector> metrics() {
         return List.of(
                 Collectors.gauge(

@@ -8,14 +8,13 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.admin.http.RequestBody;
-import dev.rafthttp.admin.raft.RaftObserver;
-import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
-import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
@@ -29,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.server.Components;
@@ -139,13 +139,12 @@ public class PostedMessagesFuzzTest {
                 NODE,
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,
-                new RemovedMembers(),
+                ConcurrentHashMap.newKeySet(),
                 List.of(new NodePeer(PEER, List.of(URI.create("http://127.0.0.1:1")), Dialect.PUSH)),
-                Path.of("no-such-folder"),
-                1);
+                Path.of("no-such-folder"));
         StreamControl streams =
                 Stubs.of(StreamControl.class, (method, given) -> method.equals("flush") || OFFERED.add(given[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));
-        return new Outgoing(NODE, peers, streams, events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
+        return new Outgoing(NODE, peers, streams, events, Instruments.of(Experiment.NONE, Optional.empty()), 64 << 20);
     }
 }

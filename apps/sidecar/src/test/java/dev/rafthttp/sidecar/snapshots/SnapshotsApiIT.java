@@ -10,10 +10,10 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.ApiServer;
-import dev.rafthttp.admin.raft.RaftObserver;
-import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -23,7 +23,6 @@ import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
-import dev.rafthttp.sidecar.peers.RemovedMembers;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.testkit.FreeUrls;
@@ -46,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,14 +82,13 @@ class SnapshotsApiIT {
                 A,
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,
-                new RemovedMembers(),
+                ConcurrentHashMap.newKeySet(),
                 List.of(
                         new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH),
                         new NodePeer(C, List.of(FreeUrls.next()), Dialect.PUSH)),
-                folder,
-                2);
+                folder);
         Outgoing outgoing = new Outgoing(
-                A, peers, doing(StreamControl.class), events, new Tap(), new RaftObserver(Optional.empty()), 64 << 20);
+                A, peers, doing(StreamControl.class), events, Instruments.of(Experiment.NONE, Optional.empty()), 64 << 20);
         FileSnapshotStore files = new FileSnapshotStore(folder.resolve("snapshot-data"));
         snapshots = new OutgoingSnapshots(
                 transport,

@@ -1,0 +1,175 @@
+package dev.rafthttp.admin.api;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.ServerVersion;
+import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.Version;
+import dev.rafthttp.admin.events.EventsApi;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.http.ApiServer;
+import dev.rafthttp.admin.http.Health;
+import dev.rafthttp.admin.http.Json;
+import dev.rafthttp.admin.http.ReaderLimit;
+import dev.rafthttp.admin.http.RejectionLog;
+import dev.rafthttp.admin.http.SnapshotRateApi;
+import dev.rafthttp.admin.metrics.MetricsApi;
+import dev.rafthttp.admin.safety.SafetyWatch;
+import dev.rafthttp.admin.tap.Tap;
+import io.prometheus.metrics.model.registry.Collector;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
+
+/** The HTTP API of a sidecar or relay. Started once, by one thread, which also closes it. */
+public final class AdminApi implements AutoCloseable {
+    private final Instruments instruments;
+    private final Subject subject;
+    private final EventsApi events;
+    private final FaultsApi faults;
+    private final MetricsApi metrics;
+    private final Health health;
+    private final ApiServer server;
+
+    /** The sidecar or relay that the API describes. Called by any thread. */
+    public interface Subject {
+        /**
+         * The document of {@code GET /v1/status}.
+         *
+         * @param refused the number of rejected API requests, by HTTP status
+         */
+        Object status(Map<Integer, Long> refused);
+
+        /** Its metrics, apart from those of the {@link Instruments}. */
+        List<Collector> metrics();
+
+        /** The threads for which traffic waits, by a description. Must not block. */
+        Map<String, Executor> threads();
+
+        /** Why it is not ready, apart from a shutdown. */
+        Optional<String> notReady();
+
+        /** The member with a name. */
+        Optional<MemberId> named(String name);
+
+        /** The transport whose snapshot rate can be set, if there is one. */
+        Optional<RaftTransport> snapshotSender();
+    }
+
+    /**
+     * Prepares the server; nothing listens before {@link #bind}.
+     *
+     * @param version the etcd version that is announced
+     * @param endpoints handles the paths that only this kind of process has
+     * @param around wraps the handler of all requests
+     */
+    public AdminApi(
+            ApiSettings settings,
+            Instruments instruments,
+            Subject subject,
+            ServerVersion version,
+            Handler endpoints,
+            UnaryOperator<Handler> around) {
+        this.instruments = instruments;
+        this.subject = subject;
+        events = new EventsApi(instruments.events());
+        faults = new FaultsApi(instruments.faults(), subject::named);
+        metrics = new MetricsApi(
+                instruments.metrics(), instruments.raft(), instruments.safety().metrics(subject.metrics()));
+        health = new Health(subject::threads);
+        Handler all = new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
+        server = new ApiServer(settings.listen(), settings.token(), settings.tls(), around.apply(all));
+    }
+
+    /**
+     * Takes the address, and handles no request yet.
+     *
+     * @throws dev.rafthttp.admin.http.CannotListenException if the address cannot be taken
+     */
+    public void bind() {
+        server.bind();
+    }
+
+    /** Begins to handle requests. */
+    public void start() {
+        health.start();
+        server.start();
+    }
+
+    /** Runs a task later, which must not block. While the server does not run, the task is dropped. */
+    public void schedule(Runnable task, long delayMillis) {
+        server.schedule(task, delayMillis);
+    }
+
+    /** Reports not ready from now on, and emits the event {@code draining}. */
+    public void drain(Duration grace) {
+        health.drain();
+        instruments.events().draining(grace);
+    }
+
+    /** Ends health checks, faults and event streams. Call it before closing a transport, which causes events. */
+    public void detach() {
+        health.close();
+        events.close();
+        instruments.faults().ifPresent(FaultInjector::close);
+    }
+
+    /** Ends all requests, and stops the server. */
+    @Override
+    public void close() {
+        detach();
+        instruments.tap().close();
+        server.close();
+    }
+
+    private record Versions(String etcdserver, String etcdcluster, String rafthttp) {}
+
+    private final class Router extends Handler.Wrapper {
+        private final Versions versions;
+
+        Router(ServerVersion version, Handler endpoints) {
+            super(endpoints);
+            versions = new Versions(version.toString(), ServerVersion.MIN_CLUSTER.toString(), Version.text());
+        }
+
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) throws Exception {
+            switch (Request.getPathInContext(request)) {
+                case "/v1/status" ->
+                    Json.get(request, response, callback, subject.status(RejectionLog.counts(request)));
+                case EventsApi.PATH -> events.handle(request, response, callback);
+                case Tap.PATH -> instruments.tap().handle(request, response, callback);
+                case FaultsApi.PATH -> faults.handle(request, response, callback);
+                case SafetyWatch.PATH -> instruments.safety().handle(request, response, callback);
+                case MetricsApi.PATH -> metrics.handle(request, response, callback);
+                case "/version" -> Json.get(request, response, callback, versions);
+                case Health.PATH -> health.handle(request, response, callback);
+                case "/readyz" -> health.handleReady(request, response, callback, subject.notReady());
+                case SnapshotRateApi.PATH -> {
+                    Optional<RaftTransport> sender = subject.snapshotSender();
+                    sender.ifPresent(transport -> SnapshotRateApi.handle(transport, request, response, callback));
+                    return sender.isPresent();
+                }
+                default -> {
+                    return super.handle(request, response, callback);
+                }
+            }
+            return true;
+        }
+
+        /** Some requests write a file, or close connections. Jetty would otherwise ask the wrapped handler. */
+        @Override
+        public InvocationType getInvocationType() {
+            return InvocationType.BLOCKING;
+        }
+    }
+}

@@ -1,0 +1,37 @@
+package dev.rafthttp.sidecar.messages;
+
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.faults.FaultsApi;
+import dev.rafthttp.admin.faults.MessagePath;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamControl;
+import java.io.IOException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** The way of one message through the fault injector, from the node to a peer or from a peer to the node. */
+public record NodePath(
+        StreamControl streams, Direction direction, RoutedMessage routed, Supplier<CompletionStage<Void>> onward)
+        implements MessagePath {
+
+    @Override
+    public CompletionStage<Void> send(Message message) {
+        return onward.get();
+    }
+
+    @Override
+    public void cut(Message message) {
+        MemberId peer = new MemberId(direction == Direction.OUTBOUND ? routed.to() : routed.from());
+        StreamType type = routed.lane() == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
+        streams.close(peer, type, direction, new IOException("cut on purpose, by " + FaultsApi.PATH));
+    }
+
+    @Override
+    public void dropped(Message message, String reason) {
+        // The rule has counted it, and the transport has no part in it.
+    }
+}
