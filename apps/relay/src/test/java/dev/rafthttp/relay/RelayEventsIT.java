@@ -13,7 +13,6 @@ import dev.rafthttp.admin.fixture.EventReader;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -26,7 +25,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,11 +53,11 @@ class RelayEventsIT {
         }
     }
 
-    private void startRelay(Topology topology, RelayMember... members) {
+    private void startRelayOfBoth() {
         relay = new Relay(
                 new RelayOptions(
-                        topology,
-                        List.of(members),
+                        Relays.alone(),
+                        List.of(atTarget(Relays.A), atTarget(Relays.B)),
                         ApiSettings.plain(api),
                         Duration.ofSeconds(2),
                         folder,
@@ -69,9 +67,7 @@ class RelayEventsIT {
         relay.start();
     }
 
-    private void startRelayOfBoth() {
-        startRelay(Relays.alone(), atTarget(Relays.A), atTarget(Relays.B));
-    }
+    
 
     private RelayMember atTarget(MemberId id) {
         return Relays.member(id, frontends.get(id), targets.get(id));
@@ -146,32 +142,14 @@ class RelayEventsIT {
     }
 
     @Test
-    void shouldTellOfATargetThatIsNotReachedAndOfTheStreamsRefusedForIt() throws Exception {
+    void shouldTellOfRejectedStreamsWhenATargetIsUnreachable() throws Exception {
         startRelayOfBoth();
         EventReader events = events("");
 
         startMember(Relays.A, targets.get(Relays.A));
 
-        assertThat(events.await("dial-failed", "\"member\":\"b\"", "\"lane\":\"message\""))
-                .contains(
-                        "\"nextHop\":\"target\",\"proxy\":\"a\"",
-                        "\"dials\":1,\"total\":1",
-                        targets.get(Relays.B).toString());
         assertThat(events.await("request-refused", "\"frontend\":\"b\"", "\"request\":\"stream\""))
                 .contains("\"from\":\"a\"", "\"status\":503", "\"reason\":\"peer unreachable\"");
-    }
-
-    @Test
-    void shouldTellOfAnUplinkThatIsNotReached() throws Exception {
-        URI uplink = Relays.freeUrl();
-        startRelay(
-                new Topology(Relays.CLUSTER, Optional.of(Relays.A), Optional.of(Relays.freeUrl()), Optional.empty()),
-                atTarget(Relays.A),
-                Relays.member(Relays.B, frontends.get(Relays.B), uplink));
-        String begin = ids(events(""));
-
-        assertThat(events(begin + "-0-0").await("dial-failed", "\"member\":\"b\"", "\"lane\":\"msgapp\""))
-                .contains("\"nextHop\":\"uplink\",\"proxy\":\"a\"", uplink.toString());
     }
 
     private static String ids(EventReader events) throws Exception {

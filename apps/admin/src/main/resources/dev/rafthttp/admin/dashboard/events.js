@@ -6,7 +6,7 @@ import { count, list, sentence, span, time } from "./words.js";
 const MOST_EVENTS = 200;
 
 /** The outages of the status tell all that these do. */
-const OF_OUTAGES = new Set(["peer-active", "peer-inactive", "unreachable", "dial-failed", "lane-attached"]);
+const OF_OUTAGES = new Set(["peer-active", "peer-inactive", "unreachable", "lane-attached"]);
 
 /** The streams of a member that comes or goes do so within this time. */
 const MARGIN_MILLIS = 6000;

@@ -255,7 +255,6 @@ final class Couplings {
 
             @Override
             public void dialFailed(StreamType type, RaftTransportException cause) {
-                events.dialFailed(peer, proxied, type, cause);
                 if (cause instanceof RemovedMemberException removed) {
                     passOnRemoval(source(peer, type), removed);
                 }

@@ -7,7 +7,6 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.TransportListener;
 import java.net.URI;
 import java.time.Duration;
@@ -31,7 +30,6 @@ public final class RelayEvents implements Coupling.Listener {
     private final EventLog.Buffer members;
     private final EventLog.Buffer lanes;
     private final EventLog.Buffer snapshots;
-    private final Coalescer<Dial, String> dials;
     private final Coalescer<Refusal, String> refusals;
 
     private record Member(
@@ -51,12 +49,6 @@ public final class RelayEvents implements Coupling.Listener {
     private record Delay(MemberId from, MemberId to, double score, long delayNanos, long usualNanos, int lostStreams) {}
 
     private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
-
-    /** A dial of the relay's: which lane, of which member proxy, to which member's next hop. */
-    private record Dial(MemberId member, String nextHop, MemberId proxy, StreamType type) {}
-
-    private record DialFailed(
-            MemberId member, String nextHop, MemberId proxy, String lane, String reason, long dials, long total) {}
 
     /** Requests that were refused. */
     private record Refusal(
@@ -92,21 +84,7 @@ public final class RelayEvents implements Coupling.Listener {
         members = log.keepingAll();
         lanes = log.keepingAll();
         snapshots = log.keepingAll();
-        EventLog.Buffer failures = log.keepingNewest();
         EventLog.Buffer refused = log.keepingNewest();
-        dials = new Coalescer<>(
-                TOLD_EVERY.toMillis(),
-                (dial, count, total, reason) -> failures.add(
-                        "dial-failed",
-                        dial.toString(),
-                        new DialFailed(
-                                dial.member(),
-                                dial.nextHop(),
-                                dial.proxy(),
-                                dial.type().label(),
-                                reason,
-                                count,
-                                total)));
         refusals = new Coalescer<>(
                 TOLD_EVERY.toMillis(),
                 (refusal, count, total, reason) -> refused.add(
@@ -190,12 +168,6 @@ public final class RelayEvents implements Coupling.Listener {
                             ? new SnapshotEnded(proxied, peer, "to", succeeded, bytes)
                             : new SnapshotEnded(peer, proxied, "from", succeeded, bytes));
         }
-    }
-
-    /** A stream that a member proxy dialled at a member's next hop was not accepted. */
-    void dialFailed(MemberId member, MemberId proxy, StreamType type, Throwable cause) {
-        dials.add(
-                new Dial(member, topology.nextHopName(member), proxy, type), String.valueOf(cause.getMessage()), later);
     }
 
     /**
