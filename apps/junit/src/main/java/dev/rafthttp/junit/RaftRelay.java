@@ -8,15 +8,23 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.LoopbackUrls;
+import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.relay.Relay;
+import dev.rafthttp.relay.RelayOptions;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.safety.SafetyReport;
 import dev.rafthttp.safety.SafetyViolation;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -27,6 +35,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
+import org.eclipse.jetty.util.IO;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -58,7 +67,8 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private final RecentMessages messages = new RecentMessages();
     private final EtcdProcesses etcd = new EtcdProcesses();
     private final long seed = Long.getLong(SEED, 1);
-    private final EmbeddedRelay relay;
+    private final Path stateDir;
+    private final Relay relay;
     private long violationsBefore;
 
     private RaftRelay(List<String> names) {
@@ -72,7 +82,20 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         List<RelayMember> proxied = names.stream()
                 .map(name -> new RelayMember(id(name), name, List.of(frontend(name)), target(name)))
                 .toList();
-        relay = new EmbeddedRelay(cluster(), proxied, free.get(3 * names.size()), messages::saw);
+        try {
+            stateDir = Files.createTempDirectory("rafthttp-relay");
+        } catch (IOException e) {
+            throw new UncheckedIOException("the relay's directory cannot be created", e);
+        }
+        RelayOptions options = new RelayOptions(
+                new Topology(cluster(), Optional.empty(), Optional.empty(), Optional.empty()),
+                proxied,
+                ApiSettings.plain(free.get(3 * names.size())),
+                Duration.ofSeconds(1),
+                stateDir,
+                TransportSettings.DEFAULT,
+                new Experiment(true, true));
+        relay = new Relay(options, messages::saw);
     }
 
     /** A relay between members with these names. Their URLs are free ports of this machine. */
@@ -250,7 +273,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     /** What was found so far of Raft's safety. */
     public SafetyReport safety() {
-        return relay.safety();
+        return relay.safety().orElseThrow();
     }
 
     @Override
@@ -280,6 +303,9 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     public void afterAll(ExtensionContext context) throws InterruptedException {
         etcd.stop();
         relay.close();
+        if (!IO.delete(stateDir)) {
+            throw new IllegalStateException("the relay's directory " + stateDir + " cannot be deleted");
+        }
     }
 
     @Override

@@ -358,9 +358,4 @@ final class Membership {
         state = next;
         proxies.remove(Removal.confirmed(id, witness));
     }
-
-    @Override
-    public String toString() {
-        return "members " + all();
-    }
 }

@@ -186,9 +186,4 @@ public final class Relay implements Service {
         threads.close();
         folders.close();
     }
-
-    @Override
-    public String toString() {
-        return "relay of cluster " + options.topology().cluster() + ", " + membership;
-    }
 }

@@ -114,9 +114,4 @@ final class RelayMetrics {
                 "from",
                 "to");
     }
-
-    @Override
-    public String toString() {
-        return "metrics of the relay with " + membership;
-    }
 }

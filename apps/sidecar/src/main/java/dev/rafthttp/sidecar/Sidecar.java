@@ -257,9 +257,4 @@ public final class Sidecar implements Service {
         api.close();
         folders.close();
     }
-
-    @Override
-    public String toString() {
-        return "sidecar of member " + options.member() + ", " + transport + ", " + link;
-    }
 }

@@ -110,9 +110,4 @@ final class SidecarReader implements LongRequest.Attempt, NodeFrameDecoder.Sink 
                     reason.label());
         }
     }
-
-    @Override
-    public String toString() {
-        return "reader of " + sidecar;
-    }
 }

@@ -115,9 +115,4 @@ final class SidecarSender implements LongRequest.Attempt {
         }
         droppedBefore = now;
     }
-
-    @Override
-    public String toString() {
-        return "sender to " + sidecar + ", " + dropped + " dropped";
-    }
 }

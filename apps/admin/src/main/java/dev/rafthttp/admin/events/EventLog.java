@@ -258,9 +258,4 @@ public final class EventLog {
                 number > now.number() || counted > now.counted() ? now : new Position(number, counted),
                 Optional.empty());
     }
-
-    @Override
-    public String toString() {
-        return "events of run " + run + ", newest " + id(end());
-    }
 }

@@ -70,9 +70,4 @@ final class DelayedMessages implements AutoCloseable {
     public void close() {
         timer.shutdownNow();
     }
-
-    @Override
-    public String toString() {
-        return messages + " delayed messages of " + bytes + " bytes";
-    }
 }

@@ -219,9 +219,4 @@ public final class FaultInjector implements AutoCloseable {
     public void close() {
         delayed.close();
     }
-
-    @Override
-    public String toString() {
-        return "faults of " + active.rules().size() + " rules, " + delayed;
-    }
 }

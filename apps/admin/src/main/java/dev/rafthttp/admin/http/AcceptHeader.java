@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
 
 /** Chooses the media type of a response by the request's {@code Accept} header, by section 12.5.1 of RFC 9110. */
 public final class AcceptHeader {
@@ -20,11 +23,22 @@ public final class AcceptHeader {
 
     private AcceptHeader() {}
 
+    /** Chooses as {@link #of} does, and responds with 406 if the result is empty. */
+    public static Optional<String> negotiate(Request request, Response response, Callback callback, String... offered) {
+        Optional<String> type = of(request, offered);
+        if (type.isEmpty()) {
+            String accept = request.getHeaders().get(HttpHeader.ACCEPT);
+            String error = "Accept " + accept + ": expected " + String.join(" or ", offered);
+            Json.error(response, callback, HttpStatus.NOT_ACCEPTABLE_406, error);
+        }
+        return type;
+    }
+
     /**
      * Chooses one of the offered media types; empty if the request accepts none. A request without the header accepts
      * all, and gets the first. A request whose header is not a valid list accepts none.
      */
-    public static Optional<String> of(Request request, String... offered) {
+    static Optional<String> of(Request request, String... offered) {
         List<String> ranges;
         try {
             ranges = request.getHeaders().getCSV(HttpHeader.ACCEPT, false);

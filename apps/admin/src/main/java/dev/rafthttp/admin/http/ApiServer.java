@@ -251,11 +251,6 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    @Override
-    public String toString() {
-        return "API at " + listen + ", " + jetty.getState() + ", " + requests.getCurrentRequestCount() + " requests";
-    }
-
     /** Runs a task later, which must not block. While the server does not run, the task is dropped. */
     public void schedule(Runnable task, long delayMillis) {
         jetty.getScheduler().schedule(task, delayMillis, TimeUnit.MILLISECONDS);

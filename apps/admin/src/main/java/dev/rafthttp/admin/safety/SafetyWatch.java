@@ -118,9 +118,4 @@ public final class SafetyWatch {
             Json.respond(response, callback, HttpStatus.OK_200, checker.get().report());
         }
     }
-
-    @Override
-    public String toString() {
-        return checker.map(SafetyChecker::toString).orElse("no safety checker");
-    }
 }

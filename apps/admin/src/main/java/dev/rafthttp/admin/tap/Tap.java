@@ -12,7 +12,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Request;
@@ -89,14 +88,8 @@ public final class Tap {
             Json.error(response, callback, HttpStatus.BAD_REQUEST_400, e.getMessage());
             return;
         }
-        Optional<String> type = AcceptHeader.of(request, TEXT, MessageJson.CONTENT_TYPE);
+        Optional<String> type = AcceptHeader.negotiate(request, response, callback, TEXT, MessageJson.CONTENT_TYPE);
         if (type.isEmpty()) {
-            Json.error(
-                    response,
-                    callback,
-                    HttpStatus.NOT_ACCEPTABLE_406,
-                    "Accept " + request.getHeaders().get(HttpHeader.ACCEPT) + ": expected " + TEXT + " or "
-                            + MessageJson.CONTENT_TYPE);
             return;
         }
         boolean json = type.get().equals(MessageJson.CONTENT_TYPE);
@@ -124,10 +117,5 @@ public final class Tap {
     /** Ends all responses. */
     public void close() {
         queues.forEach(TapQueue::end);
-    }
-
-    @Override
-    public String toString() {
-        return "tap with " + queues.size() + " readers";
     }
 }

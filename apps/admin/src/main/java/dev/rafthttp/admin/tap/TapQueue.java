@@ -97,9 +97,4 @@ final class TapQueue implements PagedResponse.Pages {
             response.end();
         }
     }
-
-    @Override
-    public synchronized String toString() {
-        return "queue of a tap, " + waiting.size() + " messages of " + bytes + " bytes waiting, " + missed + " missed";
-    }
 }

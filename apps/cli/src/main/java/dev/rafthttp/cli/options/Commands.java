@@ -2,6 +2,7 @@ package dev.rafthttp.cli.options;
 
 import dev.rafthttp.PeerUrls;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.Terminal;
 import dev.rafthttp.admin.config.Version;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -13,7 +14,6 @@ import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
@@ -52,21 +52,21 @@ public final class Commands {
         try {
             return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
         } catch (UnmatchedArgumentException e) {
-            err.println(prefix + oneLine(PeerUrls.redact(String.valueOf(e.getMessage()))));
+            err.println(prefix + Terminal.oneLine(PeerUrls.redact(String.valueOf(e.getMessage()))));
             e.printSuggestions(new PrintWriter(err, true, StandardCharsets.UTF_8));
             err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
             return CommandLine.ExitCode.USAGE;
         } catch (ParameterException e) {
-            err.println(prefix + oneLine(explain(e)));
+            err.println(prefix + Terminal.oneLine(explain(e)));
             return CommandLine.ExitCode.USAGE;
         } catch (OptionException e) {
-            err.println(prefix + oneLine(e.getMessage()));
+            err.println(prefix + Terminal.oneLine(String.valueOf(e.getMessage())));
             return CommandLine.ExitCode.USAGE;
         } catch (CannotRunException e) {
-            err.println(prefix + oneLine(e.getMessage()));
+            err.println(prefix + Terminal.oneLine(String.valueOf(e.getMessage())));
             return CommandLine.ExitCode.SOFTWARE;
         } catch (Exception e) {
-            err.println(prefix + oneLine(causes(e)));
+            err.println(prefix + Terminal.oneLine(causes(e)));
             return CommandLine.ExitCode.SOFTWARE;
         }
     }
@@ -166,13 +166,14 @@ public final class Commands {
     }
 
     /** Reports the failure of a converter in the same form as every other invalid value. */
-    private static @Nullable String explain(ParameterException failure) {
+    private static String explain(ParameterException failure) {
         ArgSpec argument = failure.getArgSpec();
         if (argument == null || failure.getValue() == null || !(failure.getCause() instanceof IllegalArgumentException cause)) {
             return PeerUrls.redact(String.valueOf(failure.getMessage()));
         }
         String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
-        return OptionException.because(name, failure.getValue(), cause.getMessage()).getMessage();
+        return String.valueOf(
+                OptionException.because(name, failure.getValue(), cause.getMessage()).getMessage());
     }
 
     /** An unexpected failure with its causes. The debug log has the stack trace. */
@@ -181,9 +182,5 @@ public final class Commands {
                 .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getClass().getSimpleName()))
                 .distinct()
                 .collect(Collectors.joining(": "));
-    }
-
-    private static String oneLine(@Nullable String text) {
-        return String.valueOf(text).replaceAll("[" + Logs.CONTROLS + "]+", " ");
     }
 }

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /** Configures the log of the process. It goes to standard error, because standard output is the command's own. */
 public final class Logs {
     /** Control characters, and those that break a line or change its direction, for a character class. */
-    static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
+    private static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
 
     /** A message is one line, without control characters in anything that it quotes. A stack trace keeps its lines. */
     private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20}"

@@ -8,9 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.List;
-import java.util.stream.Stream;
+import org.eclipse.jetty.util.IO;
 
 /**
  * What surrounds the node while it is tried: a real sidecar, which can be killed and started again, and the peers behind
@@ -93,17 +91,8 @@ final class NodeFixture implements AutoCloseable {
         requests.cut();
         sidecar.kill();
         cluster.close();
-        delete();
-    }
-
-    private void delete() {
-        try (Stream<Path> all = Files.walk(folder)) {
-            List<Path> deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
-            for (Path each : deepestFirst) {
-                Files.deleteIfExists(each);
-            }
-        } catch (IOException e) {
-            throw new CannotRunException("the directory " + folder + " cannot be deleted: " + e, e);
+        if (!IO.delete(folder)) {
+            throw new CannotRunException("the directory " + folder + " cannot be deleted");
         }
     }
 }

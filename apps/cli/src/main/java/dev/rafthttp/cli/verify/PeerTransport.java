@@ -116,9 +116,4 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     public void close() {
         transport.close();
     }
-
-    @Override
-    public String toString() {
-        return "simulated peer " + id;
-    }
 }

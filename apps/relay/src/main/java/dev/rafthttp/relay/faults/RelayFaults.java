@@ -61,11 +61,6 @@ public final class RelayFaults {
         return faults.loses(snapshot, new FromSender(sender));
     }
 
-    @Override
-    public String toString() {
-        return "path to member " + receiver + " with " + faults;
-    }
-
     /** The sender decides about the way, and not the message's {@code from}. */
     private final class FromSender implements MessagePath {
         private final MemberId sender;

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.relay.threads.RelayThreads;
+import dev.rafthttp.support.RateLimitedLogger;
 import java.io.ByteArrayOutputStream;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -78,7 +79,7 @@ public final class Forwarder extends ProxyHandler.Reverse {
 
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
 
-    private final LogLimiter rejections = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger rejections = new RateLimitedLogger(Forwarder.class);
     private final LogLimiter timeouts = new LogLimiter(System::nanoTime);
     private final MemberId member;
     private final PeerPaths paths;
@@ -166,16 +167,12 @@ public final class Forwarder extends ProxyHandler.Reverse {
     /** In the form of Go's {@code http.Error}, as etcd responds. */
     private void reject(Request request, Response response, Callback callback, Route.Rejection rejection) {
         Refusal refusal = rejection.refusal();
-        long suppressed = rejections.acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "refused a request from {} to the proxy of member {} with \"{}\": {}; {} more since the last such line",
-                    Request.getRemoteAddr(request),
-                    member,
-                    refusal.words(),
-                    rejection.why(),
-                    suppressed);
-        }
+        rejections.warn(
+                "refused a request from {} to the proxy of member {} with \"{}\": {}",
+                Request.getRemoteAddr(request),
+                member,
+                refusal.words(),
+                rejection.why());
         response.setStatus(refusal.status());
         rejection.allow().ifPresent(method -> response.getHeaders().put(HttpHeader.ALLOW, method));
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain;charset=utf-8");
@@ -280,10 +277,5 @@ public final class Forwarder extends ProxyHandler.Reverse {
         request.getConnectionMetaData().getConnection().getEndPoint().close(failure);
         // Jetty would log a stack trace for each of the many requests to a member that is down.
         callback.failed(new QuietException.Exception(failure));
-    }
-
-    @Override
-    public String toString() {
-        return "forwarder to member " + member + ", " + getState();
     }
 }

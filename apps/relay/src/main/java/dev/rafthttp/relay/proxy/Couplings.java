@@ -324,9 +324,4 @@ final class Couplings {
                     .ifPresent(control -> control.close(link.to(), link.type(), Direction.OUTBOUND, cause));
         }
     }
-
-    @Override
-    public String toString() {
-        return "couplings " + couplings;
-    }
 }

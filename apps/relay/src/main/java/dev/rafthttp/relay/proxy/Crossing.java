@@ -26,6 +26,7 @@ import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.spi.relay.PostForwarder;
 import dev.rafthttp.spi.relay.RefusalResponse;
+import dev.rafthttp.support.RateLimitedLogger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -56,7 +57,7 @@ final class Crossing implements RaftCallback, PostForwarder {
     private final Traffic traffic;
     private final RelayEvents events;
     private final @Nullable RelayFaults faults;
-    private final LogLimiter malformedLog = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger malformedLog = new RateLimitedLogger(Crossing.class);
     private final LogLimiter snapshotLog = new LogLimiter(System::nanoTime);
 
     /** @param proxies gives the proxy of a member; null if it has just been removed */
@@ -89,16 +90,12 @@ final class Crossing implements RaftCallback, PostForwarder {
             return true;
         }
         traffic.of(envelope.peer(), proxied).dropped(message.getType(), "malformed");
-        long suppressed = malformedLog.acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "dropped {} from member {} to member {}, because {}; {} more since the last such line",
-                    message.getType(),
-                    envelope.peer(),
-                    proxied,
-                    MALFORMED,
-                    suppressed);
-        }
+        malformedLog.warn(
+                "dropped {} from member {} to member {}, because {}",
+                message.getType(),
+                envelope.peer(),
+                proxied,
+                MALFORMED);
         return false;
     }
 

@@ -194,9 +194,4 @@ final class Frontend implements AutoCloseable {
         }
         peers.close();
     }
-
-    @Override
-    public synchronized String toString() {
-        return "frontend at " + connectors.keySet() + ", " + peers.connections() + " connections";
-    }
 }

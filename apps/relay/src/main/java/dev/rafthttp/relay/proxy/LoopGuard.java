@@ -3,7 +3,7 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.support.RateLimitedLogger;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -12,8 +12,6 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Refuses requests that this relay itself has sent. They come back if a next hop leads to a frontend of the relay,
@@ -26,9 +24,7 @@ import org.slf4j.LoggerFactory;
  * or waits already, and ends.
  */
 final class LoopGuard extends Handler.Wrapper {
-    private static final Logger LOG = LoggerFactory.getLogger(LoopGuard.class);
-
-    private final LogLimiter refusals = new LogLimiter(System::nanoTime);
+    private final RateLimitedLogger refusals = new RateLimitedLogger(LoopGuard.class);
     private final String relay;
     private final Predicate<String> isOwnInstance;
     private final MemberId proxied;
@@ -59,16 +55,12 @@ final class LoopGuard extends Handler.Wrapper {
         if (!isOurs && !isOwnPost(request)) {
             return super.handle(request, response, callback);
         }
-        long suppressed = refusals.acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "{} {} has come back to this relay, at the frontend of member {}: its next hop is a frontend of the relay itself."
-                            + " Set the next hop to an address where a member listens; {} more since the last such line",
-                    request.getMethod(),
-                    request.getHttpURI().getPath(),
-                    proxied,
-                    suppressed);
-        }
+        refusals.warn(
+                "{} {} has come back to this relay, at the frontend of member {}: its next hop is a frontend of the"
+                        + " relay itself. Set the next hop to an address where a member listens",
+                request.getMethod(),
+                request.getHttpURI().getPath(),
+                proxied);
         response.setStatus(HttpStatus.LOOP_DETECTED_508);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "text/plain; charset=utf-8");
         Content.Sink.write(

@@ -270,9 +270,4 @@ public final class MemberProxy implements AutoCloseable {
         transport.close();
         frontend.close();
     }
-
-    @Override
-    public String toString() {
-        return "proxy of " + member + ", " + transport;
-    }
 }

@@ -222,9 +222,4 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
             messages.add(envelope);
         }
     }
-
-    @Override
-    public String toString() {
-        return "posts to " + url + (attached ? ", attached" : ", detached") + (closed ? ", closed" : "");
-    }
 }

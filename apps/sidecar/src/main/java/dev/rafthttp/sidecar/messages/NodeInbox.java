@@ -311,9 +311,4 @@ public final class NodeInbox {
         }
         refused.forEach(stage -> stage.completeExceptionally(closing()));
     }
-
-    @Override
-    public synchronized String toString() {
-        return status() + (closed ? ", closed" : "");
-    }
 }

@@ -246,9 +246,4 @@ final class NodeReader implements Callback {
     public InvocationType getInvocationType() {
         return InvocationType.NON_BLOCKING;
     }
-
-    @Override
-    public String toString() {
-        return "reader at " + address + ", write " + write.get() + (closed.get() ? ", closed" : "");
-    }
 }

@@ -6,7 +6,6 @@ import dev.rafthttp.admin.json.MessageJson;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -48,17 +47,9 @@ public final class Readers implements NodeLink, NodeInbox.Listener {
     /** Makes a request the reader, in place of the one before. */
     @Override
     public void read(Request request, Response response, Callback callback) {
-        Optional<String> type = AcceptHeader.of(request, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE);
-        if (type.isEmpty()) {
-            Json.error(
-                    response,
-                    callback,
-                    HttpStatus.NOT_ACCEPTABLE_406,
-                    "Accept " + request.getHeaders().get(HttpHeader.ACCEPT) + ": expected " + FrameBatch.CONTENT_TYPE
-                            + " or " + MessageJson.CONTENT_TYPE);
-            return;
-        }
-        if (!Json.begins(request, response, callback, type.get())) {
+        Optional<String> type =
+                AcceptHeader.negotiate(request, response, callback, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE);
+        if (type.isEmpty() || !Json.begins(request, response, callback, type.get())) {
             return;
         }
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
@@ -116,10 +107,5 @@ public final class Readers implements NodeLink, NodeInbox.Listener {
         if (reader != null) {
             close(reader);
         }
-    }
-
-    @Override
-    public String toString() {
-        return "readers of the node, current: " + current.get();
     }
 }
