@@ -239,26 +239,14 @@ mod tests {
     #[test]
     fn a_round_of_heartbeats_passes_a_group_that_floods() {
         let mut waiting = Waiting::default();
-        while waiting.has_capacity(&letter(1, 1 << 20)) {
-            waiting.push(letter(1, 1 << 20));
-        }
+        while waiting.add(letter(1, 1 << 20)).is_empty() {}
         assert!(waiting.bytes <= MAX_BYTES / 2 + (1 << 20));
         for group in 2..10_002 {
-            assert!(waiting.has_capacity(&letter(group, 10)));
-            waiting.push(letter(group, 10));
+            assert!(waiting.add(letter(group, 10)).is_empty());
         }
         for group in (2..10_002).chain([1]) {
             assert_eq!(waiting.pop().unwrap().to.group, group);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn letter(group: u64, bytes: usize) -> Letter {
-        Letter { to: Address::new(11, group, 3), is_snapshot: false, message: vec![0; bytes] }
     }
 
     #[test]
