@@ -2,6 +2,7 @@ package dev.rafthttp.support;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * healthy group with large entries, so history counts too:
  *
  * <ul>
- *   <li>A flow that keeps losing messages is <i>congested</i>, for up to a second. It only gets space that is free,
+ *   <li>A flow that loses messages is <i>congested</i> for a second or more. It only gets space that is free,
  *       is served at a lower rate, and loses messages first.
  *   <li>A backlog that has formed in the last second may be a burst. It loses messages only after older ones of at
  *       least half the average size.
@@ -40,11 +41,11 @@ public final class FairQueue {
     /** What a message counts beside its weight when flows take turns: about its framing. */
     private static final int FRAME_BYTES = 16;
 
-    /** A healthy group drains its backlog much sooner. Also the longest that congestion outlasts the last loss. */
+    /** A healthy group drains its backlog much sooner. Also how long congestion lasts after a loss. */
     private static final long STANDING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** How long each loss prolongs congestion. A leader that backs off to one probe per heartbeat recovers. */
-    private static final long CONGESTION_NANOS = TimeUnit.MILLISECONDS.toNanos(80);
+    /** How long each rejected message prolongs congestion. A flow that offers fewer than 100 per second recovers. */
+    private static final long PROLONGATION_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
      * A flow that drains, and begins again less often than this, is served at once, like a sparse flow in FQ-CoDel (RFC
@@ -170,7 +171,7 @@ public final class FairQueue {
             flow.isCongested = false;
         }
         if (!hasSpace(flow, size)) {
-            lost(flow, clock.getAsLong());
+            rejected(flow, clock.getAsLong());
             return false;
         }
         append(flow, envelope, size);
@@ -188,6 +189,14 @@ public final class FairQueue {
         Flow flow = flowOf(envelope);
         flow.isLossless = true;
         append(flow, envelope, 0);
+    }
+
+    /** Makes a flow congested for a second, because its messages are being dropped further on. */
+    public void markCongested(MemberId peer, long group, Lane lane) {
+        Flow flow = flows.get(new Key(peer.value(), group, lane == Lane.MSGAPP));
+        if (flow != null) {
+            congest(flow, clock.getAsLong() + STANDING_NANOS);
+        }
     }
 
     /** Removes the message whose turn it is; null if there is none. */
@@ -356,10 +365,14 @@ public final class FairQueue {
         tier.flows.add(flow);
     }
 
-    private static void lost(Flow flow, long nowNanos) {
-        long left = flow.isCongested ? Math.max(0, flow.congestedUntilNanos - nowNanos) : 0;
-        flow.congestedUntilNanos = nowNanos + Math.min(left + CONGESTION_NANOS, STANDING_NANOS);
+    private static void rejected(Flow flow, long nowNanos) {
+        long left = flow.isCongested ? flow.congestedUntilNanos - nowNanos + PROLONGATION_NANOS : STANDING_NANOS;
+        congest(flow, nowNanos + Math.min(left, STANDING_NANOS));
+    }
+
+    private static void congest(Flow flow, long untilNanos) {
         flow.isCongested = true;
+        flow.congestedUntilNanos = untilNanos;
     }
 
     /** The order in which backlogs lose messages. */
@@ -404,7 +417,7 @@ public final class FairQueue {
             Flow flow = victims.remove().flow;
             Envelope newest = flow.queue.removeLast();
             count(flow, -1, sizeOf(newest));
-            lost(flow, now);
+            congest(flow, now + STANDING_NANOS);
             evicted.add(newest);
             if (flow.bytes > 0) {
                 victims.add(Victim.of(flow, largeBytes, now));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -176,13 +177,26 @@ class FairQueueTest {
     void shouldAdmitAGroupAgainWhenItBacksOffWhileOthersGoOnFlooding() {
         flood(HEALTHY, MIB);
         poll(Long.MAX_VALUE);
-        nanos += Duration.ofMillis(100).toNanos();
-        LongStream.range(0, 1000).forEach(i -> offer(1 + i % 100, 100_000));
-        dropped.clear();
+        boolean isAdmitted = false;
 
+        for (int probe = 0; probe < 15; probe++) {
+            LongStream.range(0, 1500).forEach(i -> offer(1 + i % 100, 100_000));
+            isAdmitted = offer(HEALTHY, MIB);
+            poll(2 * MIB);
+            nanos += Duration.ofMillis(100).toNanos();
+        }
+
+        assertThat(isAdmitted).isTrue();
+    }
+
+    @Test
+    void shouldServeOthersFirstWhenGroupsLoseMessagesFurtherOn() {
+        LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, 1000));
         offer(HEALTHY, MIB);
 
-        assertThat(dropped).extracting(Envelope::group).doesNotContain(HEALTHY);
+        LongStream.rangeClosed(1, 5000).forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+
+        assertThat(poll(10_000)).containsKey(HEALTHY);
     }
 
     @Test

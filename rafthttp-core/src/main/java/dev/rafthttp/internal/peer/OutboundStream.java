@@ -20,6 +20,7 @@ import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
@@ -54,6 +55,9 @@ public final class OutboundStream {
 
         /** The stream has to be {@linkplain #end ended}. */
         void ended(Throwable cause);
+
+        /** The other end has dropped messages of these groups. Unlike the others, called on any thread. */
+        void droppedByPeer(List<Long> groups);
     }
 
     private final Listener listener;
@@ -300,7 +304,9 @@ public final class OutboundStream {
 
     /** Takes an acknowledgement of the other end. An impossible one closes the stream. */
     public void acknowledged(Acknowledgement ack) {
-        ack.droppedGroups().forEach(stats::droppedByPeer);
+        if (!ack.droppedGroups().isEmpty()) {
+            listener.droppedByPeer(ack.droppedGroups());
+        }
         if (newest.getAndSet(ack) == null) {
             post(this::takeAcknowledgement);
         }

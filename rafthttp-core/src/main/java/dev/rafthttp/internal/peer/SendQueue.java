@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.util.Clock;
@@ -166,6 +167,13 @@ final class SendQueue {
         }
         dropped.forEach(evicted);
         return true;
+    }
+
+    /** The peer drops messages of these groups, so those of others should have the queue and the stream first. */
+    void markCongested(MemberId peer, List<Long> congested, Lane lane) {
+        synchronized (groups) {
+            congested.forEach(group -> groups.markCongested(peer, group, lane));
+        }
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.spi.Reopening;
 import dev.rafthttp.spi.StreamType;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -267,6 +268,12 @@ final class StreamWriter {
         @Override
         public void ended(Throwable cause) {
             lose(cause);
+        }
+
+        @Override
+        public void droppedByPeer(List<Long> groups) {
+            queue.markCongested(stats.peer(), groups, lane);
+            groups.forEach(stats::droppedByPeer);
         }
     }
 

@@ -106,6 +106,10 @@ public class PeerStats {
         this.processLog = new LogLimiter(scheduler::nanoTime);
     }
 
+    public MemberId peer() {
+        return peer;
+    }
+
     private LaneCounters counters(Lane lane) {
         return lanes[lane.ordinal()];
     }
