@@ -16,7 +16,7 @@ import java.util.List;
  *     address half of that
  * @param connectionsPerMember of one member, and so its streams and posts under way: 8 or more
  * @param headerTimeout in which the headers of a request must arrive, from its first byte on; for the first request, from the
- *     connection's begin on
+ *     start of the connection, including a TLS handshake
  * @param bodyBytesPerSecond how fast a posted body must arrive, on average, after {@link #BODY_GRACE}; 0 for no minimum.
  *     Streams have no minimum
  * @param requestsPerSecond on average: from one address, of the requests that no member would send; and on one connection, of

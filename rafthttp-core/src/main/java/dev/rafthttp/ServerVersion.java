@@ -2,6 +2,7 @@ package dev.rafthttp;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A semantic version, which members announce to each other. Only {@code major.minor} decides whether members are
@@ -60,6 +61,15 @@ public record ServerVersion(int major, int minor, int patch) {
                 Integer.parseInt(matcher.group(1)),
                 Integer.parseInt(matcher.group(2)),
                 Integer.parseInt(matcher.group(3)));
+    }
+
+    /**
+     * Reads a header with a version; {@link #UNANNOUNCED} if it is missing or empty.
+     *
+     * @throws IllegalArgumentException as {@link #parse}
+     */
+    public static ServerVersion ofHeader(@Nullable String value) {
+        return value == null || value.isEmpty() ? UNANNOUNCED : parse(value);
     }
 
     /** WIRE: a well-formed version as it may be passed on. etcd panics at a leading {@code v}. */

@@ -35,7 +35,7 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         super(runtime);
         this.runtime = runtime;
         uploads = snapshots.map(receiver -> new Uploads(runtime.environment(), receiver));
-        servlets = new RaftServlets(runtime.environment(), registry(), uploads, runtime.tls());
+        servlets = new RaftServlets(runtime.environment(), this, uploads, runtime.tls());
         server = new RaftHttpServer(runtime, servlets, addresses);
     }
 

@@ -4,7 +4,6 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerUnreachableException;
@@ -14,7 +13,6 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.TransportStatus;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -29,14 +27,13 @@ import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,7 +41,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -52,20 +51,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The outbound half of a transport: the peers, and everything that dials and posts to them. On its own, a manager is a
- * transport that only sends, for a node whose servlets are mounted elsewhere. A transport that also listens extends it.
+ * The outbound half of a transport: the peers, and everything that dials and posts to them. The transport that also
+ * listens extends it.
  *
  * <p>Any thread. The manager's lock guards changes of the membership. It is not held while peers are started or closed,
- * because they call the user's code. Each change publishes an immutable {@link PeerTable}, in which {@link #send} finds
- * its peer without the lock.
+ * because they call the user's code. {@link #send} finds its peer without the lock.
  */
-public class PeerManager implements RaftTransport {
+public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(PeerManager.class);
 
     private final TransportRuntime runtime;
-
-    /** Whether this manager starts and closes the runtime. */
-    private final boolean ownsRuntime;
 
     private final PeerEnvironment environment;
     private final TransportConfig config;
@@ -76,11 +71,9 @@ public class PeerManager implements RaftTransport {
     private final LogLimiter unknownPeerLog;
     private final UUID instance = UUID.randomUUID();
     private final AtomicBoolean closing = new AtomicBoolean();
-    private final Registry registry = new Registry();
-    private final StreamControl streams;
 
     // Changed under this.
-    private volatile PeerTable peers = PeerTable.EMPTY;
+    private final Map<MemberId, PeerConnections> peers = new ConcurrentSkipListMap<>();
     private volatile State state = State.NEW;
     private final Set<MemberId> introduced = new HashSet<>();
 
@@ -91,42 +84,12 @@ public class PeerManager implements RaftTransport {
     }
 
     /**
-     * Makes a manager with a runtime of its own, without a listener.
-     *
-     * @throws IllegalArgumentException if the files of peer TLS cannot be used
-     */
-    public PeerManager(TransportConfig config, RaftCallback callback) {
-        this(config, callback, TransportListener.NONE);
-    }
-
-    /**
-     * Makes a manager with a runtime of its own; nothing runs before {@link #start}.
-     *
-     * @throws IllegalArgumentException if the files of peer TLS cannot be used
-     */
-    public PeerManager(TransportConfig config, RaftCallback callback, TransportListener listener) {
-        this(
-                new TransportRuntime(
-                        config,
-                        callback,
-                        List.of(listener),
-                        StreamCoupler.NONE,
-                        new MemoryBudget(HeapLimits.OF_JVM.receiveBytes())),
-                true);
-    }
-
-    /**
      * Makes a manager on a runtime that others use too.
      *
      * @param runtime its owner starts it before this manager, and closes it afterwards
      */
     public PeerManager(TransportRuntime runtime) {
-        this(runtime, false);
-    }
-
-    private PeerManager(TransportRuntime runtime, boolean ownsRuntime) {
         this.runtime = runtime;
-        this.ownsRuntime = ownsRuntime;
         environment = runtime.environment();
         config = environment.config();
         http = new PeerHttpClient(runtime);
@@ -134,53 +97,39 @@ public class PeerManager implements RaftTransport {
         headers = new RequestHeaders(environment, instance);
         snapshotScheduler = new SnapshotScheduler(config, environment.scheduler());
         unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
-        streams = new PeerStreams(environment, this);
         runtime.tls().ifPresent(files -> files.watch(now -> renewStreams(files.files())));
     }
 
     private void renewStreams(PeerTls tls) {
         // Each of two streams has a quarter of the whole time for its pause.
         Duration within = tls.renewalStep().multipliedBy(2);
-        peers.all().forEach(PeerConnections::closeUntrusted);
-        peers.all().forEach(each -> each.dialers().renew(within));
+        peers.values().forEach(PeerConnections::closeUntrusted);
+        peers.values().forEach(each -> each.dialers().renew(within));
     }
 
+    /** Begins to dial. If this fails, the caller closes the manager. */
     @Override
     public void start() {
-        try {
-            startDialling().forEach(PeerConnections::start);
-        } catch (CannotStartException e) {
-            close();
-            throw new IllegalStateException("the HTTP client cannot be started", e.getCause());
-        }
+        startClient().forEach(PeerConnections::start);
     }
 
     /** @return the peers that were added before the start. Peers that are added later start at once */
-    private synchronized List<PeerConnections> startDialling() throws CannotStartException {
+    private synchronized List<PeerConnections> startClient() {
         if (state != State.NEW) {
             throw new IllegalStateException("the transport of member " + config.memberId() + " is " + state);
-        }
-        if (ownsRuntime) {
-            runtime.start();
         }
         try {
             http.start();
         } catch (Exception e) {
-            throw new CannotStartException(e);
+            throw new IllegalStateException("the HTTP client cannot be started", e);
         }
         state = State.RUNNING;
-        return peers.all();
-    }
-
-    private static final class CannotStartException extends Exception {
-        CannotStartException(Exception cause) {
-            super(cause);
-        }
+        return List.copyOf(peers.values());
     }
 
     @Override
     public void send(Envelope envelope) {
-        PeerConnections to = peers.find(envelope.peer().value());
+        PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
             droppedForUnknown(envelope);
         } else {
@@ -188,8 +137,9 @@ public class PeerManager implements RaftTransport {
         }
     }
 
-    boolean enqueue(Envelope envelope) {
-        PeerConnections to = peers.find(envelope.peer().value());
+    @Override
+    public boolean enqueue(Envelope envelope) {
+        PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
             droppedForUnknown(envelope);
             return false;
@@ -197,8 +147,9 @@ public class PeerManager implements RaftTransport {
         return to.peer().enqueue(envelope);
     }
 
-    void flush(Envelope envelope) {
-        PeerConnections to = peers.find(envelope.peer().value());
+    @Override
+    public void flush(Envelope envelope) {
+        PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
             to.peer().flush(envelope);
         }
@@ -214,9 +165,9 @@ public class PeerManager implements RaftTransport {
         }
     }
 
-    /** Sends a message, or lets it wait for space in its queue; the stage says when it was queued or dropped. */
-    CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
-        PeerConnections to = peers.find(envelope.peer().value());
+    @Override
+    public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
+        PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
             return to.peer().sendWithBackpressure(envelope);
         }
@@ -230,7 +181,7 @@ public class PeerManager implements RaftTransport {
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException("the message is a " + message.getType() + ": expected a MsgSnap");
         }
-        PeerConnections peer = peers.find(snapshot.peer().value());
+        PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
             return peer.snapshots().send(snapshot.group(), message, data);
         }
@@ -311,7 +262,7 @@ public class PeerManager implements RaftTransport {
      * becomes a peer.
      */
     private boolean isKept(MemberId id, boolean remote) {
-        PeerConnections present = peers.find(id.value());
+        PeerConnections present = peers.get(id);
         return present != null && (remote || !present.peer().isRemote());
     }
 
@@ -324,9 +275,7 @@ public class PeerManager implements RaftTransport {
         if (state == State.CLOSED || isKept(peer.id(), peer.isRemote())) {
             return new Inserted(false, false, null);
         }
-        PeerConnections replaced = peers.find(peer.id().value());
-        peers = peers.with(added);
-        return new Inserted(true, state == State.RUNNING, replaced);
+        return new Inserted(true, state == State.RUNNING, peers.put(peer.id(), added));
     }
 
     /**
@@ -357,15 +306,14 @@ public class PeerManager implements RaftTransport {
             peer(id).urls().update(urls);
         }
         LOG.info("peer {} is now at {}", id, urls);
-        Optional.ofNullable(connections(id)).ifPresent(PeerConnections::closeUntrusted);
+        Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeUntrusted);
     }
 
     @Override
     public void removePeer(MemberId id) {
         PeerConnections removed;
         synchronized (this) {
-            removed = peers.find(id.value());
-            peers = peers.without(id.value());
+            removed = peers.remove(id);
         }
         if (removed != null) {
             removed.close();
@@ -375,12 +323,12 @@ public class PeerManager implements RaftTransport {
 
     @Override
     public Optional<Instant> activeSince(MemberId id) {
-        return Optional.ofNullable(connections(id)).map(PeerConnections::peer).flatMap(Peer::activeSince);
+        return find(id).flatMap(Peer::activeSince);
     }
 
     @Override
     public int activePeers() {
-        return (int) peers.all().stream()
+        return (int) peers.values().stream()
                 .filter(each -> each.peer().activeSince().isPresent())
                 .count();
     }
@@ -396,31 +344,14 @@ public class PeerManager implements RaftTransport {
     }
 
     private Peer peer(MemberId id) {
-        PeerConnections found = connections(id);
-        if (found == null) {
-            throw new IllegalArgumentException("member " + id + " is not a peer");
-        }
-        return found.peer();
+        return find(id).orElseThrow(() -> new IllegalArgumentException("member " + id + " is not a peer"));
     }
 
     @Override
     public TransportStatus status() {
         List<PeerStatus> statuses =
-                peers.all().stream().map(each -> each.peer().status()).toList();
+                peers.values().stream().map(each -> each.peer().status()).toList();
         return new TransportStatus(config.memberId(), config.clusterId(), statuses, runtime.removal());
-    }
-
-    @Nullable PeerConnections connections(MemberId id) {
-        return peers.find(id.value());
-    }
-
-    boolean isRunning() {
-        return state == State.RUNNING;
-    }
-
-    /** Opens, fills and closes single streams, for a relay, which must know what becomes of each message. */
-    public StreamControl streams() {
-        return streams;
     }
 
     /**
@@ -436,50 +367,84 @@ public class PeerManager implements RaftTransport {
         return threads;
     }
 
-    /** The peers, for the servlets that accept their streams and posts. */
-    public PeerRegistry registry() {
-        return registry;
+    // Single streams, for the relay and the sidecar.
+
+    /** As {@code JettyRaftTransport.streams}. */
+    public StreamControl streams() {
+        return this;
     }
 
-    /** The peers, as the inbound half sees them. */
-    private final class Registry implements PeerRegistry {
-        @Override
-        public Optional<Peer> find(MemberId id) {
-            PeerConnections found = connections(id);
-            return found == null ? Optional.empty() : Optional.of(found.peer());
+    @Override
+    public void backlogFull(Envelope received) {
+        PeerConnections from = peers.get(received.peer());
+        if (from != null) {
+            from.peer().backlogFull(received);
         }
+    }
 
-        @Override
-        public List<Peer> all() {
-            return peers.all().stream().map(PeerConnections::peer).toList();
+    @Override
+    public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
+        PeerConnections connections = peers.get(envelope.peer());
+        return connections == null
+                ? CompletableFuture.failedStage(
+                        new PeerUnreachableException("member " + envelope.peer() + " is not a peer"))
+                : connections.post(envelope.message(), writing);
+    }
+
+    @Override
+    public void dial(MemberId id, StreamType type) {
+        PeerConnections connections = peers.get(id);
+        if (connections != null && !connections.peer().isRemote() && isRunning()) {
+            connections.dialers().dial(type);
+        } else {
+            environment
+                    .coupler()
+                    .forPeer(id)
+                    .dialFailed(
+                            type, new PeerUnreachableException("member " + id + " is not a peer that can be dialled"));
         }
+    }
 
-        @Override
-        public void introduced(MemberId id, String peerUrls) {
-            if (!mayIntroduceItself(id)) {
-                return;
-            }
-            List<URI> urls;
-            try {
-                urls = PeerUrls.check(
-                        Arrays.stream(peerUrls.split(",")).map(URI::create).toList());
-            } catch (IllegalArgumentException e) {
-                LOG.debug("member {} introduces itself with URLs \"{}\": {}", id, peerUrls, e.getMessage());
-                return;
-            }
-            if (isAllowed(id, urls)) {
-                addIntroduced(id, urls);
-            }
+    @Override
+    public void close(MemberId id, StreamType type, Direction direction, Throwable cause) {
+        PeerConnections connections = peers.get(id);
+        if (connections == null) {
+            return;
         }
-
-        @Override
-        public boolean isRunning() {
-            return PeerManager.this.isRunning();
+        boolean isDialled = (connections.peer().dialect() == Dialect.PUSH) == (direction == Direction.OUTBOUND);
+        if (isDialled) {
+            connections.dialers().abandon(type, cause);
+        } else {
+            connections.peer().closeStream(type, direction, cause);
         }
+    }
 
-        @Override
-        public UUID instance() {
-            return instance;
+    // The peers, as the servlets see them.
+
+    @Override
+    public Optional<Peer> find(MemberId id) {
+        return Optional.ofNullable(peers.get(id)).map(PeerConnections::peer);
+    }
+
+    @Override
+    public List<Peer> all() {
+        return peers.values().stream().map(PeerConnections::peer).toList();
+    }
+
+    @Override
+    public boolean isRunning() {
+        return state == State.RUNNING;
+    }
+
+    @Override
+    public UUID instance() {
+        return instance;
+    }
+
+    @Override
+    public void introduced(MemberId id, List<URI> urls) {
+        if (mayIntroduceItself(id) && isAllowed(id, urls)) {
+            addIntroduced(id, urls);
         }
     }
 
@@ -511,16 +476,11 @@ public class PeerManager implements RaftTransport {
     }
 
     private synchronized boolean mayIntroduceItself(MemberId id) {
-        introduced.removeIf(each -> !isRemote(each));
+        introduced.removeIf(each -> find(each).filter(Peer::isRemote).isEmpty());
         return state != State.CLOSED
                 && !id.equals(config.memberId())
-                && peers.find(id.value()) == null
+                && !peers.containsKey(id)
                 && introduced.size() < config.capacities().maxRemotes();
-    }
-
-    private boolean isRemote(MemberId id) {
-        PeerConnections present = peers.find(id.value());
-        return present != null && present.peer().isRemote();
     }
 
     @Override
@@ -536,7 +496,7 @@ public class PeerManager implements RaftTransport {
         List<PeerConnections> all;
         synchronized (this) {
             state = State.CLOSED;
-            all = peers.all();
+            all = List.copyOf(peers.values());
         }
         CloseDeadline deadline = runtime.closing();
         all.forEach(PeerConnections::close);
@@ -544,14 +504,11 @@ public class PeerManager implements RaftTransport {
                 "rafthttp-" + config.memberId() + "-client-stop",
                 "the HTTP client of member " + config.memberId(),
                 http::stop);
-        if (ownsRuntime) {
-            runtime.close();
-        }
     }
 
     @Override
     public String toString() {
         return "peers of member " + config.memberId() + ", " + state + ": "
-                + peers.all().stream().map(each -> each.peer().id().toString()).toList();
+                + peers.keySet();
     }
 }

@@ -15,7 +15,6 @@ import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
-import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.Reopening;
@@ -31,7 +30,6 @@ import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
@@ -181,7 +179,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         String text = reply.get(Protocol.SERVER_VERSION);
         ServerVersion theirs;
         try {
-            theirs = ClusterCheck.version(text);
+            theirs = ServerVersion.ofHeader(text);
         } catch (IllegalArgumentException e) {
             throw new IncompatibleVersionException("peer " + peer.id() + " at " + url + " responds with version \""
                     + text + "\", which is not major.minor.patch");

@@ -26,7 +26,7 @@ class PeerManagerLockTest {
     private static final MemberId OTHER = MemberId.parse("c3");
 
     private final List<String> outcomes = new CopyOnWriteArrayList<>();
-    private final PeerManager manager = new PeerManager(config().build(), new Reports(), id -> new PeerListener() {
+    private final PeerManager manager = new SendingTransport(config().build(), new Reports(), id -> new PeerListener() {
         @Override
         public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
             outcomes.add(addOnAnotherThread());

@@ -59,7 +59,7 @@ class PeerManagerTest {
         }
     };
     private final ScriptedPeer peer;
-    private PeerManager manager = new PeerManager(config().build(), reports, metrics);
+    private PeerManager manager = new SendingTransport(config().build(), reports, metrics);
 
     PeerManagerTest() throws IOException {
         peer = ScriptedPeer.listening();
@@ -72,7 +72,7 @@ class PeerManagerTest {
     }
 
     private void configure(TestConfig config) {
-        manager = new PeerManager(config.build(), reports, metrics);
+        manager = new SendingTransport(config.build(), reports, metrics);
     }
 
     private void startWithPeer() {
@@ -149,7 +149,7 @@ class PeerManagerTest {
         assertThat(manager.activePeers()).isEqualTo(1);
         assertThat(manager.activeSince(REMOTE)).isPresent();
         assertThat(manager.activeSince(OTHER)).isEmpty();
-        assertThat(manager.registry().find(REMOTE)).isPresent();
+        assertThat(manager.find(REMOTE)).isPresent();
         assertThat(manager.isRunning()).isTrue();
     }
 
@@ -290,7 +290,7 @@ class PeerManagerTest {
 
     @Test
     void shouldIntroduceNobodyWhenNoPolicyIsSet() {
-        manager.registry().introduced(REMOTE, "http://10.0.0.2:2380");
+        manager.introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")));
 
         assertThat(manager.status().peers()).isEmpty();
     }
@@ -300,8 +300,8 @@ class PeerManagerTest {
         List<Object> asked = new ArrayList<>();
         configure(config().remotes((id, urls) -> asked.add(List.of(id, urls)) && id.equals(REMOTE), 16));
 
-        manager.registry().introduced(REMOTE, "http://10.0.0.2:2380,http://10.0.0.3:2380");
-        manager.registry().introduced(OTHER, "http://10.0.0.4:2380");
+        manager.introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380")));
+        manager.introduced(OTHER, List.of(URI.create("http://10.0.0.4:2380")));
 
         List<URI> urls = List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380"));
         assertThat(asked)
@@ -314,17 +314,13 @@ class PeerManagerTest {
     }
 
     @Test
-    void shouldNotAskThePolicyWhenWhoIntroducesItselfIsKnownOrNamesNoUrls() {
+    void shouldNotAskThePolicyWhenWhoIntroducesItselfIsKnown() {
         List<MemberId> asked = new CopyOnWriteArrayList<>();
         configure(config().remotes((id, urls) -> asked.add(id), 16));
         manager.addPeer(REMOTE, List.of(NOWHERE));
 
-        manager.registry().introduced(REMOTE, "http://10.0.0.2:2380");
-        manager.registry().introduced(LOCAL, "http://10.0.0.2:2380");
-        for (String urls :
-                List.of("", ",", "http://", "ftp://a:1", "not a URL", "http://a:1,,http://b:1", "http://a:1/path")) {
-            manager.registry().introduced(OTHER, urls);
-        }
+        manager.introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")));
+        manager.introduced(LOCAL, List.of(URI.create("http://10.0.0.2:2380")));
 
         assertThat(asked).isEmpty();
         assertThat(manager.status().peers()).hasSize(1);
@@ -336,7 +332,7 @@ class PeerManagerTest {
         manager.addRemote(OTHER, List.of(NOWHERE));
 
         for (long id = 1; id <= 10; id++) {
-            manager.registry().introduced(new MemberId(id), "http://10.0.0.2:2380");
+            manager.introduced(new MemberId(id), List.of(URI.create("http://10.0.0.2:2380")));
         }
 
         assertThat(manager.status().peers()).hasSize(3);
@@ -345,14 +341,14 @@ class PeerManagerTest {
     @Test
     void shouldIntroduceOthersWhenRemotesHaveGone() {
         configure(config().remotes((id, urls) -> true, 2));
-        manager.registry().introduced(new MemberId(1), "http://10.0.0.2:2380");
-        manager.registry().introduced(new MemberId(2), "http://10.0.0.2:2380");
+        manager.introduced(new MemberId(1), List.of(URI.create("http://10.0.0.2:2380")));
+        manager.introduced(new MemberId(2), List.of(URI.create("http://10.0.0.2:2380")));
 
         manager.removePeer(new MemberId(1));
         manager.addPeer(new MemberId(2), List.of(NOWHERE));
-        manager.registry().introduced(new MemberId(3), "http://10.0.0.2:2380");
-        manager.registry().introduced(new MemberId(4), "http://10.0.0.2:2380");
-        manager.registry().introduced(new MemberId(5), "http://10.0.0.2:2380");
+        manager.introduced(new MemberId(3), List.of(URI.create("http://10.0.0.2:2380")));
+        manager.introduced(new MemberId(4), List.of(URI.create("http://10.0.0.2:2380")));
+        manager.introduced(new MemberId(5), List.of(URI.create("http://10.0.0.2:2380")));
 
         assertThat(manager.status().peers())
                 .extracting(status -> status.id().value())
@@ -368,9 +364,9 @@ class PeerManagerTest {
                                 .join(),
                         16));
 
-        manager.registry().introduced(REMOTE, "http://10.0.0.2:2380");
+        manager.introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")));
 
-        assertThat(manager.registry().find(REMOTE)).isPresent();
+        assertThat(manager.find(REMOTE)).isPresent();
     }
 
     @Test
@@ -484,7 +480,7 @@ class PeerManagerTest {
         manager.close();
         manager.addPeer(OTHER, List.of(NOWHERE));
         manager.addRemote(OTHER, List.of(NOWHERE));
-        manager.registry().introduced(OTHER, "http://10.0.0.2:2380");
+        manager.introduced(OTHER, List.of(URI.create("http://10.0.0.2:2380")));
         manager.removePeer(REMOTE);
 
         assertThat(manager.status().peers()).isEmpty();

@@ -41,7 +41,7 @@ class PullStreamEndIT {
     private final RecordingCallback raft = new RecordingCallback();
     private final LogLines log = LogLines.of(PullStream.class);
     private final ScriptedPeer peer;
-    private PeerManager manager = new PeerManager(pullConfig().build(), raft);
+    private PeerManager manager = new SendingTransport(pullConfig().build(), raft);
 
     PullStreamEndIT() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());

@@ -55,7 +55,7 @@ class PullStreamTest {
 
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
-    private PeerManager manager = new PeerManager(pullConfig().build(), raft);
+    private PeerManager manager = new SendingTransport(pullConfig().build(), raft);
 
     PullStreamTest() throws IOException {
         peer = ScriptedPeer.listening().writeStreams(LOCAL.toString());
@@ -86,7 +86,7 @@ class PullStreamTest {
         peer.awaitResponse(Lane.MSGAPP);
         peer.awaitResponse(Lane.MESSAGE);
 
-        int maxMessageBytes = manager.registry().all().get(0).ownLimits().maxMessageBytes();
+        int maxMessageBytes = manager.all().get(0).ownLimits().maxMessageBytes();
         for (String request : List.of(PULL_MSGAPP, PULL_MESSAGE)) {
             assertThat(peer.requests(request))
                     .singleElement()
@@ -111,7 +111,7 @@ class PullStreamTest {
         Random random = new Random(seed);
         MemberId reader = new MemberId(GoldenStream.READER);
         peer.writeStreams(reader.toString());
-        manager = new PeerManager(
+        manager = new SendingTransport(
                 TestConfig.of(reader, new ClusterId(0xc1))
                         .peerDialect(Dialect.ETCD)
                         .dialTimeout(Duration.ofSeconds(10))

@@ -67,7 +67,7 @@ class SnapshotSenderIT {
     private final Queue<ChunkedBody> bodies = new ConcurrentLinkedQueue<>();
     private final CountDownLatch released = new CountDownLatch(1);
     private final ScriptedPeer peer;
-    private PeerManager manager = new PeerManager(config().build(), reports);
+    private PeerManager manager = new SendingTransport(config().build(), reports);
 
     SnapshotSenderIT() throws IOException {
         peer = ScriptedPeer.listening();
@@ -241,7 +241,7 @@ class SnapshotSenderIT {
         Message message = Message.parseFrom(Arrays.copyOfRange(golden, Long.BYTES, end)).toBuilder()
                 .build();
         respond(NO_CONTENT);
-        manager = new PeerManager(config().build(), reports);
+        manager = new SendingTransport(config().build(), reports);
         manager.addPeer(new MemberId(message.getTo()), List.of(peer.url()));
         manager.start();
 

@@ -54,7 +54,7 @@ final class Transports {
     }
 
     static PeerManager started(TestConfig config, RaftCallback reports, URI... urls) {
-        PeerManager manager = new PeerManager(config.build(), reports);
+        PeerManager manager = new SendingTransport(config.build(), reports);
         manager.addPeer(REMOTE, List.of(urls));
         manager.start();
         return manager;

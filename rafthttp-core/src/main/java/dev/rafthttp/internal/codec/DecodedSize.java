@@ -73,16 +73,6 @@ public final class DecodedSize {
     }
 
     /**
-     * Makes this class initialize its tables. To be called at the start: if the initialization of a class runs out of
-     * memory, the class can never be used again, even when there is memory later.
-     */
-    static void prepare() {
-        if (TYPES.isEmpty()) {
-            throw new AssertionError("raftpb has no messages");
-        }
-    }
-
-    /**
      * Estimates a message.
      *
      * @param descriptor its type, one of {@code raftpb}'s

@@ -268,15 +268,6 @@ public final class FrameBuffer {
         return segments.poll();
     }
 
-    /** Takes all pieces as one array, instead of {@link #next}. */
-    public byte[] toBytes() {
-        ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(size()));
-        for (ByteBuffer piece = next(); piece != null; piece = next()) {
-            all.put(piece);
-        }
-        return all.array();
-    }
-
     /** Empties the buffer, so that its arrays can be used again. To be called only when no piece is being written. */
     public void clear() {
         segments.clear();

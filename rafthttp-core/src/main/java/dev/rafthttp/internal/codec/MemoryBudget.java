@@ -35,7 +35,6 @@ public final class MemoryBudget {
     /** @param maxBytes the most that may be taken, not counting the free bytes of each stream or request */
     public MemoryBudget(long maxBytes) {
         this("all that is being received", null, maxBytes, FREE_BYTES);
-        DecodedSize.prepare();
     }
 
     private MemoryBudget(String what, @Nullable MemoryBudget whole, long maxBytes, int freeBytes) {
@@ -166,16 +165,6 @@ public final class MemoryBudget {
         public void expect(long total) {
             for (MemoryBudget each = MemoryBudget.this; each != null && total > covered; each = each.whole) {
                 each.checkFits(total - covered, each.bytes());
-            }
-        }
-
-        /** Gives back what is not needed for a use of {@code total} bytes. Not while another thread may close. */
-        public void shrinkTo(long total) {
-            long spare = Math.min(taken.get(), (covered - total) / FREE_BYTES * FREE_BYTES);
-            if (spare > 0) {
-                covered -= spare;
-                taken.addAndGet(-spare);
-                giveBack(spare);
             }
         }
 

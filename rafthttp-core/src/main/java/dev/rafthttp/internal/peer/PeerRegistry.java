@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.MemberId;
+import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -18,12 +19,10 @@ public interface PeerRegistry {
     List<Peer> all();
 
     /**
-     * An unknown member has sent a request that names the member's own URLs. Makes the member a remote, if the
+     * An unknown member has sent a request that names its own URLs, which are valid. Makes the member a remote, if the
      * configured policy and limit allow it.
-     *
-     * @param peerUrls the value of {@code X-PeerURLs}: URLs, separated by commas. Anything else is ignored
      */
-    void introduced(MemberId id, String peerUrls);
+    void introduced(MemberId id, List<URI> urls);
 
     /** Whether the transport has been started and not closed, so that streams may be accepted. */
     boolean isRunning();

@@ -437,7 +437,7 @@ final class StreamDialer {
     private static boolean isMembersReason(RefusalResponse response) {
         boolean isUnknownPath = response.status() == Refusal.METHOD_NOT_ALLOWED.status()
                 || (response.status() == Refusal.NOT_FOUND.status()
-                        && !response.body().startsWith(Protocol.SENDER_NOT_FOUND));
+                        && !response.body().startsWith(Refusal.SENDER_NOT_FOUND.words()));
         return response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath;
     }
 

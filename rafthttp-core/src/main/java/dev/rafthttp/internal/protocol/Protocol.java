@@ -3,7 +3,7 @@ package dev.rafthttp.internal.protocol;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.StreamType;
 
-/** The names on the wire: paths, headers, and etcd's words for refusals. */
+/** The names on the wire: paths and headers. {@link Refusal} has the statuses and bodies of errors. */
 public final class Protocol {
     // WIRE: all of these are compared byte for byte by etcd members or their tests.
 
@@ -130,28 +130,6 @@ public final class Protocol {
     public static final String PROTOBUF = "application/protobuf";
     /** Content type of streams and of {@code POST /raft/snapshot}. */
     public static final String OCTETS = "application/octet-stream";
-
-    /** 412. */
-    public static final String INCOMPATIBLE_VERSION = "incompatible version";
-    /** 412. */
-    public static final String CLUSTER_ID_MISMATCH = "cluster ID mismatch";
-    /** 412. Ours, because etcd has only one dialect. The sender is configured as a peer of the other dialect. */
-    public static final String DIALECT_MISMATCH = "dialect mismatch";
-
-    /** 412. */
-    public static final String TO_FIELD_MISMATCH = "to field mismatch";
-    /** 404. */
-    public static final String INVALID_PATH = "invalid path";
-    /** 404. */
-    public static final String INVALID_FROM = "invalid from";
-    /** 404. */
-    public static final String SENDER_NOT_FOUND = "error sender not found";
-    /** 410, on a stream. */
-    public static final String REMOVED_MEMBER = "removed member";
-    /** 403, on a post. */
-    public static final String POST_FROM_REMOVED_MEMBER = "cannot process message from removed member";
-    /** 503. Another process uses the sender's member ID, too. */
-    public static final String DUPLICATE_MEMBER = "two processes say that they are this member";
 
     private Protocol() {}
 

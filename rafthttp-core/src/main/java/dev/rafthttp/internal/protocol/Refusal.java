@@ -25,10 +25,10 @@ public enum Refusal {
     METHOD_NOT_ALLOWED(405, "Method Not Allowed"),
     NOT_RUNNING(503, "transport not running"),
     // WIRE: only the words tell which of these 412 is meant.
-    INCOMPATIBLE_VERSION(412, Protocol.INCOMPATIBLE_VERSION, Meaning.INCOMPATIBLE_VERSION),
-    CLUSTER_ID_MISMATCH(412, Protocol.CLUSTER_ID_MISMATCH, Meaning.OTHER_CLUSTER),
-    TO_FIELD_MISMATCH(412, Protocol.TO_FIELD_MISMATCH, Meaning.OTHER_MEMBER),
-    DIALECT_MISMATCH(412, Protocol.DIALECT_MISMATCH, Meaning.OTHER_DIALECT),
+    INCOMPATIBLE_VERSION(412, "incompatible version", Meaning.INCOMPATIBLE_VERSION),
+    CLUSTER_ID_MISMATCH(412, "cluster ID mismatch", Meaning.OTHER_CLUSTER),
+    TO_FIELD_MISMATCH(412, "to field mismatch", Meaning.OTHER_MEMBER),
+    DIALECT_MISMATCH(412, "dialect mismatch", Meaning.OTHER_DIALECT),
     // WIRE: not 403, which to etcd means removed. No meaning of its own: a changed URL or certificate soon puts it
     // right.
     CERTIFICATE_MISMATCH(412, "certificate of another member"),
@@ -37,18 +37,18 @@ public enum Refusal {
     /** A path of a sidecar's or relay's HTTP API was requested from a peer port. */
     NOT_THE_API(404, "this port is for Raft peers; the HTTP API of a sidecar or relay is at its --listen-node"),
     AMBIGUOUS_HEADER(400, "ambiguous header"),
-    INVALID_PATH(404, Protocol.INVALID_PATH),
-    INVALID_FROM(404, Protocol.INVALID_FROM),
-    REMOVED_MEMBER(410, Protocol.REMOVED_MEMBER, Meaning.REMOVED),
-    SENDER_NOT_FOUND(404, Protocol.SENDER_NOT_FOUND),
+    INVALID_PATH(404, "invalid path"),
+    INVALID_FROM(404, "invalid from"),
+    REMOVED_MEMBER(410, "removed member", Meaning.REMOVED),
+    SENDER_NOT_FOUND(404, "error sender not found"),
     PEER_UNREACHABLE(503, "peer unreachable"),
     NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
-    DUPLICATE_MEMBER(503, Protocol.DUPLICATE_MEMBER),
+    DUPLICATE_MEMBER(503, "two processes say that they are this member"),
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
     // WIRE: etcd never encodes a body, and takes an encoded one for what it is not.
     BODY_ENCODED(415, "Unsupported Media Type"),
     // WIRE: the one 403. In etcd the server refuses a post, not the transport, with other words and another status.
-    POST_FROM_REMOVED_MEMBER(403, Protocol.POST_FROM_REMOVED_MEMBER, Meaning.REMOVED),
+    POST_FROM_REMOVED_MEMBER(403, "cannot process message from removed member", Meaning.REMOVED),
     INVALID_BATCH(400, "invalid batch"),
     UNKNOWN_STREAM(409, "no such stream"),
     OFFSET_MISMATCH(409, "offset mismatch"),

@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.support.Messages;
 import java.io.IOException;
 
 /** Decodes the message that comes with snapshot data. */
@@ -25,11 +25,6 @@ public final class SnapshotMessages {
      */
     public static Message parse(ByteString encoded, int limit, MemoryBudget.Charge charge) throws IOException {
         charge.cover(DecodedSize.of(Message.getDescriptor(), encoded, 0, new FrameLimits(limit).maxDecodedBytes()));
-        CodedInputStream coded = encoded.newCodedInput();
-        coded.enableAliasing(true);
-        Message message = Message.parseFrom(coded);
-        // This parser stops at the end of a group that has not begun. By its contract, the caller checks for that.
-        coded.checkLastTagWas(0);
-        return DecodedSize.compact(message, encoded.size());
+        return Messages.parse(encoded);
     }
 }

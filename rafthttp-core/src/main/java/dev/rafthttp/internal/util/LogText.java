@@ -28,6 +28,12 @@ public final class LogText {
         return RUN_OF_CONTROLS.matcher(text).replaceAll(" ");
     }
 
+    /** The text on one line, and cut after so many characters. */
+    public static String shortened(String text, int maxCharacters) {
+        String line = oneLine(text);
+        return line.length() <= maxCharacters ? line : line.substring(0, maxCharacters) + "…";
+    }
+
     /** A value from the network in quotes, on one line, and cut after 64 characters; {@code (none)} for null. */
     public static String quoted(@Nullable String value) {
         if (value == null) {

@@ -15,7 +15,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.StreamOrigin;
-import dev.rafthttp.internal.protocol.ClusterCheck;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -98,13 +97,34 @@ final class ClusterGuard {
             throw new RefusedException(Refusal.NOT_RUNNING, "not started yet, or closed");
         }
         checkTrusted(request);
-        Optional<ClusterCheck.Failure> failure = new ClusterCheck(
-                        config.clusterId(), ServerVersion.MIN_CLUSTER, environment.announcedVersion())
-                .failureOf(request::getHeader);
-        if (failure.isPresent()) {
-            throw new RefusedException(failure.get().refusal(), failure.get().why());
+        ServerVersion theirs = version(request, Protocol.SERVER_VERSION);
+        ServerVersion theirMinimum = version(request, Protocol.MIN_CLUSTER_VERSION);
+        ServerVersion ours = environment.announcedVersion();
+        if (theirs.isBefore(ServerVersion.MIN_CLUSTER)) {
+            throw incompatible("its version " + theirs + " is below our minimum " + ServerVersion.MIN_CLUSTER);
         }
-        return ClusterCheck.version(request.getHeader(Protocol.SERVER_VERSION));
+        if (ours.isBefore(theirMinimum)) {
+            throw incompatible("our version " + ours + " is below its minimum " + theirMinimum);
+        }
+        if (!Refusal.isFromMember(config.clusterId(), request::getHeader)) {
+            throw new RefusedException(
+                    Refusal.CLUSTER_ID_MISMATCH,
+                    "its cluster is " + quoted(request.getHeader(Protocol.CLUSTER_ID)) + ", ours " + config.clusterId());
+        }
+        return theirs;
+    }
+
+    private static ServerVersion version(HttpServletRequest request, String header) throws RefusedException {
+        try {
+            return ServerVersion.ofHeader(request.getHeader(header));
+        } catch (IllegalArgumentException malformed) {
+            // WIRE: etcd panics here, and cuts the connection.
+            throw incompatible(header + " " + quoted(request.getHeader(header)) + " is not major.minor.patch");
+        }
+    }
+
+    private static RefusedException incompatible(String why) {
+        return new RefusedException(Refusal.INCOMPATIBLE_VERSION, why);
     }
 
     private void checkTrusted(HttpServletRequest request) throws RefusedException {
@@ -390,7 +410,7 @@ final class ClusterGuard {
             List<URI> urls = PeerUrls.check(
                     Arrays.stream(header.split(",")).map(URI::create).toList());
             checkCertificate(id, urls, request);
-            registry.introduced(id, header);
+            registry.introduced(id, urls);
         } catch (IllegalArgumentException e) {
             LOG.debug("member {} introduces itself with URLs {}: {}", id, quoted(header), e.getMessage());
         }
@@ -448,11 +468,7 @@ final class ClusterGuard {
 
     /** The part of a header that is kept and logged, on one line; empty if there is none. */
     private static String plain(@Nullable String header) {
-        if (header == null) {
-            return "";
-        }
-        String line = LogText.oneLine(header);
-        return line.length() <= SHOWN_CHARACTERS ? line : line.substring(0, SHOWN_CHARACTERS) + "…";
+        return header == null ? "" : LogText.shortened(header, SHOWN_CHARACTERS);
     }
 
     @Override

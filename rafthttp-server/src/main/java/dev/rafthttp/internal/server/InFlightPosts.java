@@ -2,8 +2,6 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.protocol.Protocol;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -19,8 +17,7 @@ import org.slf4j.LoggerFactory;
 final class InFlightPosts extends Handler.Wrapper {
     private static final Logger LOG = LoggerFactory.getLogger(InFlightPosts.class);
 
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition none = lock.newCondition();
+    /** Guarded by this. */
     private int count;
 
     InFlightPosts(Handler handler) {
@@ -37,35 +34,25 @@ final class InFlightPosts extends Handler.Wrapper {
         return super.handle(request, response, callback);
     }
 
-    private void add(int change) {
-        lock.lock();
-        try {
-            count += change;
-            if (count == 0) {
-                none.signalAll();
-            }
-        } finally {
-            lock.unlock();
-        }
+    private synchronized void add(int change) {
+        count += change;
+        notifyAll();
     }
 
     /**
      * Waits until all responses are written. Returns early when the time is over, which is logged, or when interrupted.
      */
-    void await(long millis) {
-        lock.lock();
+    synchronized void await(long millis) {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         try {
-            long left = TimeUnit.MILLISECONDS.toNanos(millis);
-            while (count > 0 && left > 0) {
-                left = none.awaitNanos(left);
+            while (count > 0 && end - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
             }
             if (count > 0) {
                 LOG.warn("{} posts have no response after {} ms; their connections are closed", count, millis);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } finally {
-            lock.unlock();
         }
     }
 }

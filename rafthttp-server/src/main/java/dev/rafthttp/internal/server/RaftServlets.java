@@ -29,11 +29,6 @@ public final class RaftServlets {
     private final MemberEndpoints responses;
     private final LogLimiter errors;
 
-    /** Makes servlets that take no snapshots with data. */
-    public RaftServlets(PeerEnvironment environment, PeerRegistry registry) {
-        this(environment, registry, Optional.empty(), Optional.empty());
-    }
-
     /**
      * @param environment what the peers in the registry share
      * @param registry the peers whose streams and posts are accepted

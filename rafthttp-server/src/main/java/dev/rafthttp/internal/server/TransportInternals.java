@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.PeerRegistry;
+import java.util.UUID;
 
 /** The parts of a transport that the relay puts behind its own frontend. */
 public interface TransportInternals {
@@ -13,7 +14,8 @@ public interface TransportInternals {
 
     TransportRuntime runtime();
 
-    PeerRegistry registry();
-
     RaftServlets servlets();
+
+    /** As {@link PeerRegistry#instance}. */
+    UUID instance();
 }

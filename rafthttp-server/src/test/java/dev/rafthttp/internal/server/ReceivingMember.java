@@ -42,6 +42,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
@@ -221,8 +222,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     @Override
-    public void introduced(MemberId id, String peerUrls) {
-        introduced.put(id, peerUrls);
+    public void introduced(MemberId id, List<URI> urls) {
+        introduced.put(id, urls.stream().map(URI::toString).collect(Collectors.joining(",")));
         if (joining) {
             addPeer(id);
         }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.spi.StreamType;
@@ -244,7 +244,7 @@ class StreamEndIT {
             assertThat(msgApps.isCut()).isTrue();
         }
         Response response = ScriptedPeer.exchange(member, Request.stream(StreamType.MESSAGE), new byte[0]);
-        assertThat(response.body()).isEqualTo(Protocol.SENDER_NOT_FOUND + "\n");
+        assertThat(response.body()).isEqualTo(Refusal.SENDER_NOT_FOUND.words() + "\n");
     }
 
     @Test

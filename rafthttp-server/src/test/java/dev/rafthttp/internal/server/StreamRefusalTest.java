@@ -210,6 +210,14 @@ class StreamRefusalTest {
         assertThat(member.introduced).containsOnly(Map.entry(new MemberId(0x77), "http://127.0.0.1:2380"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", ",", "http://", "ftp://a:1", "not a URL", "http://a:1,,http://b:1", "http://a:1/path"})
+    void shouldNotIntroduceAnUnknownSenderWhenItsUrlsAreInvalid(String urls) throws Exception {
+        ScriptedPeer.exchange(member, push().with(Protocol.SERVER_FROM, "77").with(Protocol.PEER_URLS, urls), NO_BODY);
+
+        assertThat(member.introduced).isEmpty();
+    }
+
     @Test
     void shouldIntroduceAnUnknownMemberWhenItAsksForOurMessages() throws Exception {
         ScriptedPeer.exchange(member, Request.pull("/raft/stream/msgapp/77"), NO_BODY);

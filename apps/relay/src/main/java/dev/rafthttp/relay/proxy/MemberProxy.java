@@ -231,7 +231,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** The ID that the requests of its transport carry. */
     String instance() {
-        return internals.registry().instance().toString();
+        return internals.instance().toString();
     }
 
     /** Opens and closes its streams, each together with its other half. */

@@ -4,7 +4,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
@@ -30,7 +30,7 @@ public final class RelayEvents implements Coupling.Listener {
     private final EventLog.Buffer members;
     private final EventLog.Buffer lanes;
     private final EventLog.Buffer snapshots;
-    private final Coalescer<Refusal, String> refusals;
+    private final Coalescer<Rejection, String> refusals;
 
     private record Member(
             MemberId member,
@@ -51,7 +51,7 @@ public final class RelayEvents implements Coupling.Listener {
     private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
 
     /** Requests that were refused. */
-    private record Refusal(
+    private record Rejection(
             MemberId frontend, Optional<MemberId> from, RequestKind request, int status, boolean isDuplicateMember) {}
 
     private record RequestRefused(
@@ -176,7 +176,7 @@ public final class RelayEvents implements Coupling.Listener {
      * @param from the member that asked, if the relay knows it
      */
     void requestRefused(MemberId frontend, Optional<MemberId> from, RequestKind request, int status, String reason) {
-        boolean isDuplicateMember = reason.startsWith(Protocol.DUPLICATE_MEMBER);
-        refusals.add(new Refusal(frontend, from, request, status, isDuplicateMember), reason, later);
+        boolean isDuplicateMember = reason.startsWith(Refusal.DUPLICATE_MEMBER.words());
+        refusals.add(new Rejection(frontend, from, request, status, isDuplicateMember), reason, later);
     }
 }

@@ -1,12 +1,10 @@
 package dev.rafthttp.internal.server.connector;
 
-import java.io.IOException;
 import java.nio.channels.SelectableChannel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.eclipse.jetty.io.SelectorManager;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.eclipse.jetty.util.IO;
 
 /**
  * The connections that a server has accepted and that are not closed. Any thread.
@@ -15,7 +13,6 @@ import org.slf4j.LoggerFactory;
  * and stays open until the garbage collector finds it.
  */
 final class AcceptedChannels implements SelectorManager.AcceptListener, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(AcceptedChannels.class);
 
     private final Set<SelectableChannel> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -50,11 +47,7 @@ final class AcceptedChannels implements SelectorManager.AcceptListener, AutoClos
     }
 
     private void close(SelectableChannel channel) {
-        try {
-            channel.close();
-        } catch (IOException e) {
-            LOG.debug("{} did not close cleanly", channel, e);
-        }
+        IO.close(channel);
         open.remove(channel);
     }
 }

@@ -15,7 +15,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -102,7 +101,9 @@ public final class PeerConnectors implements AutoCloseable {
      * @param port 0 takes a free one
      */
     public ServerConnector open(Server server, String host, int port) throws IOException {
-        ServerConnector connector = newConnector(server, new HttpConnectionFactory(http));
+        // One selector, which also accepts. An acceptor's thread would keep the port for a moment after the stop.
+        ServerConnector connector = new ServerConnector(server, 0, 1, new HttpConnectionFactory(http));
+        connector.setAcceptQueueSize(BACKLOG);
         tls.ifPresent(outer -> outer.addTo(connector));
         connector.addBean(accepted);
         limiter.addTo(connector);
@@ -114,17 +115,7 @@ public final class PeerConnectors implements AutoCloseable {
         return connector;
     }
 
-    /**
-     * A connector with one selector, which also accepts. With an acceptor's thread the port would stay taken for a moment after the
-     * server has stopped.
-     */
-    public static ServerConnector newConnector(Server server, ConnectionFactory connections) {
-        ServerConnector connector = new ServerConnector(server, 0, 1, connections);
-        connector.setAcceptQueueSize(BACKLOG);
-        return connector;
-    }
-
-    /** Frees the port of such a connector. If it was opened and never started, Jetty's {@code close} does not. */
+    /** Frees the port of a connector. If it was opened and never started, Jetty's {@code close} does not. */
     public static void release(ServerConnector connector) {
         Object transport = connector.getTransport();
         connector.close();

@@ -44,7 +44,6 @@ final class RefusedHandshakes implements SslHandshakeListener {
                 "empty client certificate chain"),
         UNTRUSTED("its certificate is not trusted", "the certificate of"),
         REFUSES_OURS("it rejects our certificate, or every TLS version that we offer", "received fatal alert"),
-        LATE("it did not end the handshake in time", "no whole handshake"),
         NO_TLS("it does not use TLS; it may have an http URL of this member instead of https", "plaintext connection"),
         GONE(
                 "it closed the connection, perhaps because it does not trust our certificate",
@@ -90,7 +89,7 @@ final class RefusedHandshakes implements SslHandshakeListener {
     @Override
     public void handshakeFailed(Event event, Throwable failure) {
         SocketAddress from = event.getEndPoint().getRemoteSocketAddress();
-        // Without an address, this side has closed the connection: it stops, or HandshakeDeadline has logged why.
+        // Without an address, this side has closed the connection: it stops, or ConnectionLimiter has logged why.
         if (from != null) {
             log(from, failure);
         }
@@ -108,7 +107,7 @@ final class RefusedHandshakes implements SslHandshakeListener {
                     "refused a TLS connection from {}: {} ({}); {} more since the last such line",
                     from,
                     reason.text,
-                    said.length() <= SHOWN_CHARACTERS ? said : said.substring(0, SHOWN_CHARACTERS) + "…",
+                    LogText.shortened(said, SHOWN_CHARACTERS),
                     suppressed);
         }
     }

@@ -18,16 +18,16 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
 /**
- * TLS for clients that dial this process: shows them its certificate, and asks for theirs if so configured. Logs
- * handshakes that fail, and ends those that take too long. Any thread.
+ * TLS for clients that dial this process: shows them its certificate, asks for theirs if so configured, and logs the
+ * handshakes that fail. {@link ConnectionLimiter} ends those that take too long. Any thread.
  */
-public final class ServerTls {
+final class ServerTls {
     private final SslContextFactory.Server tls = new SslContextFactory.Server();
     private final RefusedHandshakes refused;
     private final ClientTrust trust;
 
     /** Uses the files as they are now, and again whenever they have changed. */
-    public ServerTls(TlsReloader files, LongSupplier nanoTime) {
+    ServerTls(TlsReloader files, LongSupplier nanoTime) {
         refused = new RefusedHandshakes(nanoTime);
         trust = ClientTrust.of(files);
         tls.setNeedClientAuth(files.files().clientCertAuth());
@@ -38,7 +38,7 @@ public final class ServerTls {
     }
 
     /** Uses a user's own context. */
-    public ServerTls(TransportConfig.TlsContext given, LongSupplier nanoTime) {
+    ServerTls(TransportConfig.TlsContext given, LongSupplier nanoTime) {
         refused = new RefusedHandshakes(nanoTime);
         trust = ClientTrust.of(given);
         tls.setNeedClientAuth(given.clientCertAuth());
@@ -59,14 +59,13 @@ public final class ServerTls {
      *
      * @param connector not started yet
      */
-    public void addTo(AbstractConnector connector) {
+    void addTo(AbstractConnector connector) {
         SslConnectionFactory factory = new SslConnectionFactory(tls, connector.getDefaultProtocol());
         // It would compare our certificate with the host that a request names. The clients have already done that.
         factory.setEnsureSecureRequestCustomizer(false);
         connector.addFirstConnectionFactory(factory);
         connector.addBean(refused);
-        connector.addBean(new HandshakeDeadline(connector.getScheduler(), refused));
-    }
+        }
 
     /** Closes the connections of clients that are not {@linkplain ClientTrust trusted}, as if their handshakes had failed. */
     Handler before(Handler handler) {
@@ -87,7 +86,7 @@ public final class ServerTls {
         };
     }
 
-    /** How many handshakes have failed, or took too long. */
+    /** How many handshakes have failed. */
     long failedHandshakes() {
         return refused.count();
     }

@@ -37,7 +37,6 @@ class RefusedHandshakesTest {
                 "(certificate_unknown) the certificate of CN=a is refused: no path | its certificate is not trusted",
                 "Received fatal alert: certificate_unknown | it rejects our certificate",
                 "Unrecognized SSL message, plaintext connection? | it does not use TLS",
-                "no whole handshake within 10 s | it did not end the handshake in time",
                 "Broken pipe | it closed the connection",
                 "anything else | TLS failed",
             })

@@ -22,9 +22,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -37,8 +35,6 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.component.LifeCycle;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
-import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,27 +43,18 @@ import org.junit.jupiter.api.io.TempDir;
 class ServerTlsTest {
     private static final String REQUEST = "GET / HTTP/1.1\r\nHost: any\r\n\r\n";
 
-    private final Deadlines deadlines = new Deadlines();
-    private final Server jetty = new Server(new QueuedThreadPool(), deadlines, null);
+    private final Server jetty = new Server();
+
+    /** The time, and by how much each reading advances it. */
+    private final AtomicLong now = new AtomicLong();
+
+    private volatile long stepNanos;
+
     private final TestCa ca = new TestCa("ca");
     private final LogLines refused = LogLines.of(RefusedHandshakes.class);
 
     @TempDir
     private Path folder;
-
-    /** Keeps what shall happen at the end of a handshake's time, for the test to let happen. */
-    private static final class Deadlines extends ScheduledExecutorScheduler {
-        private final Queue<Runnable> kept = new ConcurrentLinkedQueue<>();
-
-        @Override
-        public Task schedule(Runnable task, long delay, TimeUnit unit) {
-            if (unit.toSeconds(delay) == HandshakeDeadline.LIMIT_SECONDS) {
-                kept.add(task);
-                return () -> false;
-            }
-            return super.schedule(task, delay, unit);
-        }
-    }
 
     @AfterEach
     void close() {
@@ -78,21 +65,22 @@ class ServerTlsTest {
     private int listen(TlsVersion minVersion) throws Exception {
         PeerTls files = ca.mutual(folder, "member", "127.0.0.1").withMinVersion(minVersion);
         TlsReloader reloader = new TlsReloader(files, new VirtualScheduler(), Runnable::run);
-        jetty.setHandler(new Handler.Abstract() {
+        Handler handler = new Handler.Abstract() {
             @Override
             public boolean handle(Request request, Response response, Callback callback) {
                 response.setStatus(204);
                 callback.succeeded();
                 return true;
             }
-        });
-        ServerConnector connector = new PeerConnectors(
-                        new HttpConfiguration(),
-                        Duration.ofMinutes(5),
-                        AccessLimits.OF_JVM,
-                        Optional.of(reloader),
-                        System::nanoTime)
-                .open(jetty, "127.0.0.1", 0);
+        };
+        PeerConnectors connectors = new PeerConnectors(
+                new HttpConfiguration(),
+                Duration.ofMinutes(5),
+                AccessLimits.OF_JVM,
+                Optional.of(reloader),
+                () -> now.addAndGet(stepNanos));
+        jetty.setHandler(connectors.before(request -> true, handler));
+        ServerConnector connector = connectors.open(jetty, "127.0.0.1", 0);
         jetty.addConnector(connector);
         jetty.start();
         return connector.getLocalPort();
@@ -136,19 +124,14 @@ class ServerTlsTest {
             // The header of a record that holds a hello of 512 bytes, and its first byte.
             half.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
             assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
-            await().until(() -> deadlines.kept.size() == 3);
 
-            deadlines.kept.forEach(Runnable::run);
+            stepNanos = AccessLimits.OF_JVM.headerTimeout().toNanos();
 
             assertThat(isHungUpOn(silent)).isTrue();
             assertThat(isHungUpOn(half)).isTrue();
             assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
         }
-        assertThat(refused.warnings())
-                .first()
-                .asString()
-                .contains("it did not end the handshake in time (no whole handshake within 10 s)");
-    }
+        }
 
     @Test
     void shouldSpeakHttp1AndAgreeOnNothingByAlpnWhenAClientOffersHttp2() throws Exception {

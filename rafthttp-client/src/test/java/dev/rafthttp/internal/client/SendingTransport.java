@@ -1,0 +1,45 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.HeapLimits;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.spi.relay.StreamCoupler;
+import java.util.List;
+
+/** A transport without a server: a manager that starts and closes its own runtime. */
+final class SendingTransport extends PeerManager {
+    private final TransportRuntime runtime;
+
+    SendingTransport(TransportConfig config, RaftCallback callback) {
+        this(config, callback, TransportListener.NONE);
+    }
+
+    SendingTransport(TransportConfig config, RaftCallback callback, TransportListener listener) {
+        this(new TransportRuntime(
+                config,
+                callback,
+                List.of(listener),
+                StreamCoupler.NONE,
+                new MemoryBudget(HeapLimits.OF_JVM.receiveBytes())));
+    }
+
+    private SendingTransport(TransportRuntime runtime) {
+        super(runtime);
+        this.runtime = runtime;
+    }
+
+    @Override
+    public void start() {
+        runtime.start();
+        super.start();
+    }
+
+    @Override
+    protected void shutDown() {
+        super.shutDown();
+        runtime.close();
+    }
+}
