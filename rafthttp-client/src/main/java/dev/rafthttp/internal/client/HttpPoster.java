@@ -88,9 +88,4 @@ final class HttpPoster implements Poster {
                     }
                 });
     }
-
-    @Override
-    public String toString() {
-        return "poster to peer " + peer + (http.isRunning() ? "" : ", not running");
-    }
 }

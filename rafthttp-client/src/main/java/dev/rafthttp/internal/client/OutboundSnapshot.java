@@ -206,9 +206,4 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         return ResponseErrors.ofPost(
                 cluster, peer, delivery.url(), response, getContentAsString(StandardCharsets.UTF_8));
     }
-
-    @Override
-    public String toString() {
-        return delivery + (endCause.get() == null ? "" : ", given up");
-    }
 }

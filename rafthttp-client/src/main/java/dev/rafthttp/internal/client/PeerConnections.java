@@ -112,9 +112,4 @@ final class PeerConnections {
         dialers.close(new PeerUnreachableException("peer " + peer.id() + " has been removed or closed"));
         snapshots.close();
     }
-
-    @Override
-    public String toString() {
-        return peer + ", " + snapshots;
-    }
 }

@@ -97,11 +97,6 @@ final class PeerHttpClient {
         http.stop();
     }
 
-    @Override
-    public String toString() {
-        return "HTTP client, " + http.getState() + ", " + http.getDestinations().size() + " destinations";
-    }
-
     /** Idle connections and cached destinations of a removed peer expire after this time. */
     private static Duration idleTimeout(Duration probeInterval) {
         Duration twoProbes = probeInterval.multipliedBy(2);

@@ -220,10 +220,4 @@ final class Prober {
             return Optional.empty();
         }
     }
-
-    @Override
-    public String toString() {
-        return "prober of peer " + peer.id()
-                + (closed ? ", closed" : lastHealthy ? ", responding" : ", not responding");
-    }
 }

@@ -339,12 +339,4 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             connection.close();
         }
     }
-
-    @Override
-    public String toString() {
-        Throwable cause = closeCause.get();
-        StreamReceiver receiver = accepted;
-        return "pull stream from " + url + (receiver == null ? ", dialled" : ", " + receiver)
-                + (cause == null ? "" : ", closed: " + cause.getMessage());
-    }
 }

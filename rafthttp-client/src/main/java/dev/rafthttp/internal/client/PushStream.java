@@ -259,11 +259,4 @@ final class PushStream implements DialledStream, StreamSink {
         body.fail(cause);
         request.abort(cause);
     }
-
-    @Override
-    public String toString() {
-        Throwable cause = closeCause.get();
-        return "push stream to " + url + (attached == null ? ", dialled" : ", accepted")
-                + (cause == null ? "" : ", closed: " + cause.getMessage());
-    }
 }

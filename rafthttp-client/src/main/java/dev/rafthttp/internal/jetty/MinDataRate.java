@@ -50,9 +50,4 @@ public final class MinDataRate {
                     + " bytes per second after " + AccessLimits.BODY_GRACE.toSeconds() + " s");
         }
     }
-
-    @Override
-    public String toString() {
-        return bytes + " bytes in " + TimeUnit.NANOSECONDS.toMillis(waitedNanos) + " ms";
-    }
 }

@@ -228,9 +228,4 @@ public final class TransportRuntime implements AutoCloseable {
         executor.awaitLeft(left.leftMillis());
         scheduler.close();
     }
-
-    @Override
-    public String toString() {
-        return "runtime of member " + config.memberId() + ": " + threads;
-    }
 }

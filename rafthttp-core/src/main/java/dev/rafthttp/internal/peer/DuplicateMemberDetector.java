@@ -229,9 +229,4 @@ final class DuplicateMemberDetector {
         }
         return null;
     }
-
-    @Override
-    public synchronized String toString() {
-        return (duplicated ? "duplicated: " : "not duplicated: ") + holders;
-    }
 }

@@ -227,9 +227,4 @@ final class Inbox {
         closed = true;
         dispatcher.close();
     }
-
-    @Override
-    public String toString() {
-        return "inbox of peer " + peer + ", " + dispatcher + (paused ? ", paused" : "");
-    }
 }

@@ -321,9 +321,4 @@ final class SendQueue {
     private static long bytesIn(long word) {
         return word & BYTES_MASK;
     }
-
-    @Override
-    public String toString() {
-        return messages() + " messages of " + bytes() + " bytes waiting, " + waiting + " more backpressured";
-    }
 }

@@ -124,9 +124,4 @@ public final class SnapshotDelivery {
         }
         return isFirst;
     }
-
-    @Override
-    public String toString() {
-        return "snapshot to " + url + ", " + bytes + " bytes sent" + (ended.get() ? ", ended" : "");
-    }
 }

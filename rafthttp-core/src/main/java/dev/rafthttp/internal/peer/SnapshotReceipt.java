@@ -3,7 +3,6 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Clock;
-import java.util.concurrent.TimeUnit;
 
 /** Counts one snapshot that is being received from a peer with its data. One thread at a time. */
 public final class SnapshotReceipt {
@@ -31,11 +30,5 @@ public final class SnapshotReceipt {
     /** The snapshot did not arrive completely, or was refused. */
     public void failed(long bytes) {
         stats.snapshotEnded(meter, false, bytes, clock.nanoTime() - startNanos);
-    }
-
-    @Override
-    public String toString() {
-        long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos);
-        return "snapshot that began to arrive " + millis + " ms ago, " + stats;
     }
 }

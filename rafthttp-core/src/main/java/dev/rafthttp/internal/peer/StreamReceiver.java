@@ -386,10 +386,4 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
             throw new PeerUnreachableException("the stream has been closed");
         }
     }
-
-    @Override
-    public String toString() {
-        return type.label() + " stream, " + delivered + " messages delivered" + (held ? ", Raft holds the next" : "")
-                + (isClosed() ? ", closed" : "");
-    }
 }

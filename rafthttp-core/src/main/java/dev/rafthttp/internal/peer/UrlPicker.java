@@ -43,10 +43,4 @@ public final class UrlPicker {
     public List<URI> urls() {
         return choice.get().urls();
     }
-
-    @Override
-    public String toString() {
-        Choice now = choice.get();
-        return now.url() + " of " + now.urls;
-    }
 }

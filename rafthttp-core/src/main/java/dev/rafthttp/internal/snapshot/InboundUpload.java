@@ -499,9 +499,4 @@ final class InboundUpload {
             }
         });
     }
-
-    @Override
-    public String toString() {
-        return "upload " + path.getFileName() + ", " + phase;
-    }
 }

@@ -190,9 +190,4 @@ public final class SnapshotScheduler {
             }
         }
     }
-
-    @Override
-    public synchronized String toString() {
-        return running + " snapshots are being sent";
-    }
 }

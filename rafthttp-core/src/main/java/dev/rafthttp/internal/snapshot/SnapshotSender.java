@@ -207,9 +207,4 @@ public final class SnapshotSender {
             });
         }
     }
-
-    @Override
-    public String toString() {
-        return "snapshots to peer " + peer.id() + ", " + underWay.size() + " under way";
-    }
 }

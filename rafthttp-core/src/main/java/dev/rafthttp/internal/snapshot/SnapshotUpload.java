@@ -607,9 +607,4 @@ final class SnapshotUpload implements SnapshotTransfer {
         freeCompressor();
         abortRequests();
     }
-
-    @Override
-    public String toString() {
-        return "upload of a " + delivery;
-    }
 }

@@ -237,9 +237,4 @@ public final class Uploads {
             uploads.forEach(InboundUpload::suspend);
         });
     }
-
-    @Override
-    public String toString() {
-        return byId.size() + " uploads";
-    }
 }

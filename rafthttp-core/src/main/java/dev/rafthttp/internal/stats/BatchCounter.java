@@ -52,9 +52,4 @@ public final class BatchCounter {
             entry.enter(lane, Objects.requireNonNull(type), counted, size);
         }
     }
-
-    @Override
-    public String toString() {
-        return messages + " messages of type " + type + " not entered yet, lane " + lane.label();
-    }
 }

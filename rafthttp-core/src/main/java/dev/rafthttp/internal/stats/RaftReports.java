@@ -111,10 +111,4 @@ public final class RaftReports {
             FatalErrors.report(e);
         }
     }
-
-    @Override
-    public String toString() {
-        RemovalStatus told = removal.get();
-        return "reports to Raft" + (told == null ? "" : ", removed: " + told);
-    }
 }

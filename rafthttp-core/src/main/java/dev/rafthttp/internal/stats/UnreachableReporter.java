@@ -79,9 +79,4 @@ final class UnreachableReporter {
         }
         return isDue;
     }
-
-    @Override
-    public String toString() {
-        return "outage of peer " + peer + (underWay.get() ? " under way" : " over");
-    }
 }

@@ -182,9 +182,4 @@ public final class TlsReloader {
                             : "the CAs in use stay");
         }
     }
-
-    @Override
-    public String toString() {
-        return "reloader of " + tls.certFile() + (closed ? ", closed" : "");
-    }
 }

@@ -98,9 +98,4 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
             executor.shutdownNow();
         }
     }
-
-    @Override
-    public String toString() {
-        return closed ? "closed scheduler" : "scheduler";
-    }
 }

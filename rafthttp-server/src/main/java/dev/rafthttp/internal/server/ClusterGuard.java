@@ -470,10 +470,4 @@ final class ClusterGuard {
     private static String plain(@Nullable String header) {
         return header == null ? "" : LogText.shortened(header, SHOWN_CHARACTERS);
     }
-
-    @Override
-    public String toString() {
-        return "guard of member " + config.memberId() + " in cluster " + config.clusterId() + ", certificates: "
-                + binding;
-    }
 }

@@ -125,9 +125,4 @@ final class InboundPushStream implements ContentReader.Sink {
 
         connection.complete(() -> acks.finish(() -> Exchanges.complete(exchange)));
     }
-
-    @Override
-    public String toString() {
-        return receiver + (opened ? "" : ", not opened yet");
-    }
 }

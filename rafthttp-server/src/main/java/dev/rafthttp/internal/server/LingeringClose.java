@@ -112,9 +112,4 @@ final class LingeringClose implements ContentReader.Sink {
             exchange.failed(cause);
         }
     }
-
-    @Override
-    public String toString() {
-        return "rest of a body after its response" + (isOver.get() ? ", over" : "");
-    }
 }

@@ -143,9 +143,4 @@ final class OutboundPullStream implements StreamSink, Callback {
     public InvocationType getInvocationType() {
         return InvocationType.NON_BLOCKING;
     }
-
-    @Override
-    public String toString() {
-        return "response with a stream, " + state;
-    }
 }

@@ -246,9 +246,4 @@ public final class RaftHttpServer implements AutoCloseable {
             PeerConnectors.release((ServerConnector) connector);
         }
     }
-
-    @Override
-    public String toString() {
-        return "server of member " + config.memberId() + " at " + urls() + ", " + connections() + " connections";
-    }
 }

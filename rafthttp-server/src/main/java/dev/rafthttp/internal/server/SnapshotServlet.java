@@ -226,9 +226,4 @@ final class SnapshotServlet extends HttpServlet {
                 String.valueOf(cause.getMessage()),
                 cause);
     }
-
-    @Override
-    public String toString() {
-        return "receiver of snapshots, " + slots;
-    }
 }

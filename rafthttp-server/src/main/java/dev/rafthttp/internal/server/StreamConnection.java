@@ -125,9 +125,4 @@ final class StreamConnection implements InboundStream {
                                 Failures.brief(cause),
                                 end));
     }
-
-    @Override
-    public String toString() {
-        return "connection of the " + type.label() + " stream from peer " + peer.id() + " at " + address + ", " + state;
-    }
 }

@@ -186,9 +186,4 @@ final class PeerConnector extends ClientConnector {
             open.forEach(IO::close);
         }
     }
-
-    @Override
-    public String toString() {
-        return "connector to peers, " + getState() + ", " + connections.size() + " connections";
-    }
 }

@@ -432,9 +432,4 @@ public final class ConnectionLimiter implements Connection.Listener {
         }
         late.forEach(each -> close(each, Reason.SLOW_HEADERS));
     }
-
-    @Override
-    public synchronized String toString() {
-        return all.size() + " connections, " + unauthenticated.size() + " of unauthenticated clients";
-    }
 }

@@ -86,9 +86,4 @@ public final class SnapshotSlots {
         Objects.requireNonNull(senders.get(peer), "free() without take()").taken--;
         taken--;
     }
-
-    @Override
-    public synchronized String toString() {
-        return taken + " of " + ALL + " slots taken";
-    }
 }

@@ -76,9 +76,4 @@ final class TrackedConnection {
         Connection connection = http;
         return connection == null ? NOT_BEGUN : connection.getBytesIn();
     }
-
-    @Override
-    public String toString() {
-        return "connection from " + address + (isInUse ? ", in use" : "");
-    }
 }
