@@ -4,8 +4,6 @@ import dev.rafthttp.internal.util.LogLimiter;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.helpers.FormattingTuple;
-import org.slf4j.helpers.MessageFormatter;
 
 /**
  * Logs at most one warning every 5 s, in the transport's format. For callbacks and listeners, which a peer can trigger
@@ -27,11 +25,6 @@ public final class RateLimitedLogger {
      * @return whether it was logged
      */
     public boolean warn(String format, @Nullable Object... arguments) {
-        long suppressed = limiter.acquire();
-        if (suppressed >= 0) {
-            FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
-            log.warn("{}; {} more since the last such line", line.getMessage(), suppressed, line.getThrowable());
-        }
-        return suppressed >= 0;
+        return limiter.warn(log, format, arguments);
     }
 }

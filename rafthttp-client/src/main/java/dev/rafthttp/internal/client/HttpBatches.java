@@ -104,7 +104,7 @@ final class HttpBatches implements BatchSender.Transport {
         Response response = result.getResponse();
         if (result.isSucceeded() && isAccepted(response)) {
             if (batch.position() == Batch.Position.FIRST) {
-                ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
+                ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
                 outcome.negotiated(offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token)));
             }

@@ -45,7 +45,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     @Override
     public void tryStream(URI url, Consumer<Passage> result) {
         long timeoutNanos =
-                peer.detector().closeNanos(environment.config().timers().streamTimeout().toNanos());
+                peer.stats().detector().closeNanos(environment.config().timers().streamTimeout().toNanos());
         new StreamTrial(environment, http, headers, peer, url, timeoutNanos).run().thenAccept(result);
     }
 
@@ -62,7 +62,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
                 .path(Protocol.PROBING_PATH)
                 .headers(headers)
                 .timeout(
-                        peer.detector()
+                        peer.stats().detector()
                                 .dialNanos(environment.config().timers().dialTimeout().toNanos()),
                         TimeUnit.NANOSECONDS)
                 .onResponseContent((response, content) -> refusal.add(content))

@@ -43,7 +43,7 @@ final class PeerConnections {
                 headers,
                 id,
                 dialect == Dialect.PUSH && environment.config().checksums() != Checksums.OFF,
-                () -> peer().detector().closeNanos(readNanos));
+                () -> peer().stats().detector().closeNanos(readNanos));
         peer = new Peer(environment, id, urls, dialect, remote, poster);
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);

@@ -109,7 +109,7 @@ final class Prober {
     }
 
     private boolean isKnownFromStreams() {
-        return peer.hasStreamRoundTrips() && provedSince.isPresent() && provedSince.equals(peer.activeSince());
+        return peer.stats().hasStreamRoundTrips() && provedSince.isPresent() && provedSince.equals(peer.activeSince());
     }
 
     private void ask(URI url, long interval) {
@@ -117,7 +117,7 @@ final class Prober {
         http.newRequest(url)
                 .tag(peer.id())
                 .path(Protocol.PROBING_PATH)
-                .timeout(peer.detector().dialNanos(interval), TimeUnit.NANOSECONDS)
+                .timeout(peer.stats().detector().dialNanos(interval), TimeUnit.NANOSECONDS)
                 // The time to connect is no part of a round trip.
                 .onRequestHeaders(request -> start.set(environment.scheduler().nanoTime()))
                 .send(new BufferingResponseListener(MAX_RESPONSE_BYTES) {
@@ -175,14 +175,14 @@ final class Prober {
             LOG.info("peer {} at {} {} probes", peer.id(), url, healthy ? "responds to" : "does not respond to");
         }
         if (!healthy) {
-            peer.probed(new ProbeStatus(false, 0, 0));
+            peer.stats().probed(new ProbeStatus(false, 0, 0));
             return;
         }
         Duration difference = clockDifference(theirs.orElseThrow(), roundTripNanos);
         logIfNews(difference);
         // A long of nanoseconds holds 292 years. TimeUnit converts a larger difference, such as to Go's zero time, to
         // the largest long.
-        peer.probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
+        peer.stats().probed(new ProbeStatus(true, roundTripNanos, TimeUnit.NANOSECONDS.convert(difference)));
     }
 
     /** The least difference that explains the peer's time, which it may have read at any moment of the round trip. */

@@ -135,7 +135,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             return;
         }
         try {
-            peer.versionAnnounced(checkedVersion(response.getHeaders()));
+            peer.stats().versionAnnounced(checkedVersion(response.getHeaders()));
             granted = true;
         } catch (RaftTransportException e) {
             close(e);
@@ -156,7 +156,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 receiver.close(closed);
                 return;
             }
-            peer.streamLine(type)
+            peer.stats().streamLine(type)
                     .ifPresent(
                             end -> LOG.info("peer {} at {} sends its {} stream{}", peer.id(), url, type.label(), end));
             receiver.begin();
@@ -294,7 +294,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
         Throwable end = cause == null ? endOf(result) : cause;
         boolean isBroken = end instanceof CorruptFrameException || end instanceof FrameTooLargeException;
-        peer.streamLine(type)
+        peer.stats().streamLine(type)
                 .ifPresent(more -> LOG.atLevel(isBroken ? Level.WARN : Level.INFO)
                         .log(
                                 "lost the {} stream from peer {} at {}: {}{}",

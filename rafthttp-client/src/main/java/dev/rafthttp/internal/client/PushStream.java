@@ -174,7 +174,7 @@ final class PushStream implements DialledStream, StreamSink {
             close(ResponseErrors.ofStream(cluster, peer.id(), url, response, ""));
             return;
         }
-        ResponseErrors.announcedVersion(response).ifPresent(peer::versionAnnounced);
+        ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());
         Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));

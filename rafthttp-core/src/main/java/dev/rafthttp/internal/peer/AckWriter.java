@@ -60,14 +60,13 @@ public final class AckWriter {
     AckWriter(
             Output output,
             StreamReceiver receiver,
-            boolean isFull,
             Extensions extensions,
             TransportConfig config,
             Clock clock,
             Mailbox mailbox) {
         this.output = output;
         this.receiver = receiver;
-        this.isFull = isFull;
+        this.isFull = extensions.hasFullAcks();
         this.hasGroups = extensions.hasGroups();
         this.clock = clock;
 

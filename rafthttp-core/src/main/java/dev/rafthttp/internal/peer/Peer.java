@@ -9,11 +9,9 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.MessageLimits;
-import dev.rafthttp.PeerStatus.ProbeStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.codec.AbstractFrameDecoder;
 import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.DecodedSize;
@@ -28,7 +26,6 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.stats.FailureDetector;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -529,11 +526,6 @@ public final class Peer {
         trustChecks.forEach(Runnable::run);
     }
 
-    /** As {@link PeerStats#streamLine}. */
-    public Optional<String> streamLine(StreamType type) {
-        return stats.streamLine(type);
-    }
-
     /**
      * Accepts a stream that the peer writes. If the peer already has one for that lane, that is closed.
      *
@@ -584,9 +576,9 @@ public final class Peer {
         return Optional.ofNullable(batches.get(type + id));
     }
 
-    /** The timeouts towards the peer. */
-    public FailureDetector detector() {
-        return stats.detector();
+    /** Where the events of this peer are recorded, and its timeouts are derived. */
+    public PeerStats stats() {
+        return stats;
     }
 
     /** Whether the stream that this member writes on a lane was dialled by etcd, and not by a transport like this one. */
@@ -622,16 +614,6 @@ public final class Peer {
     /** Counts a message that came as a post of this peer, with data or without, and was refused. */
     public void refusedPost(Message m, DropReason reason) {
         stats.droppedReceived(Lane.PIPELINE, Envelope.NO_GROUP, m, reason);
-    }
-
-    /** Counts a post or a part of the peer that did not match its checksum. */
-    public void damagedPost() {
-        stats.checksumMismatch(Lane.PIPELINE);
-    }
-
-    /** Counts a request that came in this peer's name without its certificate, and was refused. */
-    public void impersonated() {
-        stats.impersonated();
     }
 
     /**
@@ -705,16 +687,6 @@ public final class Peer {
         stats.dialFailed(type, url, cause);
     }
 
-    /** A dial that the coupler has asked for is not made. */
-    void dialAbandoned(StreamType type, RaftTransportException cause) {
-        stats.dialAbandoned(type, cause);
-    }
-
-    /** The peer has announced its version, in a request for a stream or in its response to one. */
-    public void versionAnnounced(ServerVersion version) {
-        stats.versionAnnounced(version);
-    }
-
     /** What this member accepts on the streams from the peer. */
     public StreamLimits ownLimits() {
         return ownLimits;
@@ -730,16 +702,6 @@ public final class Peer {
         Lane lane = Lane.inGroup(envelope.message().getType());
         inbound(lane == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE).groupDropped(envelope.group());
         stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.BACKLOG_FULL);
-    }
-
-    /** Whether the link heartbeats of streams measure the round trip, so that probes need not. */
-    public boolean hasStreamRoundTrips() {
-        return stats.hasStreamRoundTrips();
-    }
-
-    /** Keeps the result of a probe. */
-    public void probed(ProbeStatus status) {
-        stats.probed(status);
     }
 
     /** Closes all streams in both directions, and drops the messages that are queued. */

@@ -219,7 +219,7 @@ final class StreamDialer {
                 DialledStream dialled =
                         isBatched ? connector.newBatches(type, url, this) : connector.newStream(type, url, this, turn);
                 stream = dialled;
-                long limit = peer.detector().dialNanos(config.timers().dialTimeout().toNanos() * patience);
+                long limit = peer.stats().detector().dialNanos(config.timers().dialTimeout().toNanos() * patience);
                 deadline = after(limit, () -> dialled.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(limit)));
                 dialled.open();
             } catch (RuntimeException | Error e) {
@@ -521,7 +521,7 @@ final class StreamDialer {
     void abandon(Throwable cause) {
         if (wanted && !byItself) {
             // The coupler is told the outcome of every dial.
-            peer.dialAbandoned(type, new PeerUnreachableException("given up before it was dialled: " + cause));
+            peer.stats().dialAbandoned(type, new PeerUnreachableException("given up before it was dialled: " + cause));
         }
         wanted = false;
         if (current != null) {
@@ -588,15 +588,12 @@ final class StreamDialer {
 
     private void notRenewed(RaftTransportException cause) {
         renewing = false;
-        long suppressed = notRenewedLog.acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "the {} stream with peer {} keeps its old certificates: {}; {} more since the last such line",
-                    type.label(),
-                    peer.id(),
-                    cause.getMessage(),
-                    suppressed);
-        }
+        notRenewedLog.warn(
+                LOG,
+                "the {} stream with peer {} keeps its old certificates: {}",
+                type.label(),
+                peer.id(),
+                cause.getMessage());
     }
 
     /** Finishes the stream that the peer has dialled, once this member's own stream shows that both accept newer certificates. */

@@ -7,7 +7,6 @@ import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
@@ -179,10 +178,9 @@ public final class StreamReceiver implements FrameDecoder.FrameSink {
      * Gives the stream a return path. Call once, before the first bytes.
      *
      * @param output the body of the response.
-     * @param isFull whether the stream uses {@link Protocol#FULL_ACKS}
      */
-    public AckWriter acknowledgeTo(AckWriter.Output output, boolean isFull, TransportConfig config) {
-        AckWriter writer = new AckWriter(output, this, isFull, extensions, config, clock, mailbox);
+    public AckWriter acknowledgeTo(AckWriter.Output output, TransportConfig config) {
+        AckWriter writer = new AckWriter(output, this, extensions, config, clock, mailbox);
         acks = writer;
         return writer;
     }

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
@@ -219,7 +220,7 @@ final class InboundUpload {
         String range = "bytes " + part.offset() + " to " + end + " of the snapshot of term "
                 + Long.toUnsignedString(term) + " and index " + Long.toUnsignedString(index);
         if (!part.isIntact()) {
-            sender.damagedPost();
+            sender.stats().checksumMismatch(Lane.PIPELINE);
             receipt.meter().retried(RetryReason.DAMAGED, range + " do not match their checksum");
             responder.accept(new Refused(Refusal.CHECKSUM_MISMATCH, range));
         } else if (announced >= 0 && end > announced && !part.isCompressed()) {

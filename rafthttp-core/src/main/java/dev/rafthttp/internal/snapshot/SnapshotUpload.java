@@ -524,7 +524,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         long now = scheduler.nanoTime();
         long timeout = environment.config().timers().snapshotTimeout().toNanos();
         long silence = patience
-                * peer.detector()
+                * peer.stats().detector()
                         .closeNanos(environment.config().timers().streamTimeout().toNanos());
         if (now - workNanos > timeout || (now - progressNanos) / PENDING_TIMEOUTS > timeout) {
             fail(error(

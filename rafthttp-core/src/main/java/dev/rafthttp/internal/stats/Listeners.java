@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** The listeners of a transport. Passes each event to all of them, and keeps what they throw from the transport. Any thread. */
 public final class Listeners {
@@ -54,10 +55,7 @@ public final class Listeners {
     }
 
     private void failed(Throwable failure) {
-        long suppressed = log.acquire();
-        if (suppressed >= 0) {
-            LOG.error("a listener failed to take an event; {} more since the last such line", suppressed, failure);
-        }
+        log.log(LOG, Level.ERROR, "a listener failed to take an event", failure);
     }
 
     /** The listeners of one peer. */

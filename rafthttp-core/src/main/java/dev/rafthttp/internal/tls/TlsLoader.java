@@ -6,7 +6,6 @@ import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -14,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the files of peer TLS once, and collects what is wrong with each. Used by one thread. */
@@ -30,24 +30,22 @@ final class TlsLoader {
     }
 
     TlsMaterial load() throws TlsFilesException {
-        Optional<PemFile> certificatePem =
-                tls.hasCertificate() ? read(TlsFile.CERTIFICATE, tls.certFile()) : Optional.empty();
-        Optional<PemFile> keyPem = tls.hasCertificate() ? read(TlsFile.KEY, tls.keyFile()) : Optional.empty();
-        Optional<PemFile> trustedPem = tls.trustedCaFile().flatMap(path -> read(TlsFile.TRUSTED_CA, path));
-        List<X509Certificate> chain = certificates(TlsFile.CERTIFICATE, tls.certFile(), certificatePem);
-        PrivateKey key = chain.isEmpty() ? null : key(keyPem, chain.get(0));
+        List<X509Certificate> chain = tls.hasCertificate() ? certificates(TlsFile.CERTIFICATE, tls.certFile()) : List.of();
+        Optional<KeyManager> own =
+                tls.hasCertificate() ? read(TlsFile.KEY, tls.keyFile(), pem -> own(chain, pem)) : Optional.empty();
         List<X509Certificate> trusted = tls.trustedCaFile()
-                .map(path -> certificates(TlsFile.TRUSTED_CA, path, trustedPem))
+                .map(path -> certificates(TlsFile.TRUSTED_CA, path))
                 .orElse(List.of());
-        RevokedCertificates revoked =
-                tls.crlFile().map(path -> revoked(path, trusted)).orElse(RevokedCertificates.NONE);
+        RevokedCertificates revoked = tls.crlFile()
+                .flatMap(path -> read(TlsFile.CRL, path, content -> RevokedCertificates.read(content, trusted)))
+                .orElse(RevokedCertificates.NONE);
         if (!errors.isEmpty()) {
             throw new TlsFilesException(new ArrayList<>(errors.values()));
         }
         return new TlsMaterial(
                 Map.copyOf(contents),
                 chain.stream().findFirst(),
-                key == null ? List.of() : List.of(new OwnCertificate(chain, key)),
+                own.stream().toList(),
                 PeerTrust.of(trusted, tls.allowed(), revoked));
     }
 
@@ -56,17 +54,8 @@ final class TlsLoader {
                 .orElseThrow(() -> new InvalidPemException("has more than " + MAX_FILE_BYTES + " bytes"));
     }
 
-    private Optional<PemFile> read(TlsFile file, Path path) {
-        return read(file, path, PemFile::parse);
-    }
-
-    private RevokedCertificates revoked(Path path, List<X509Certificate> trusted) {
-        return read(TlsFile.CRL, path, content -> RevokedCertificates.read(content, trusted))
-                .orElse(RevokedCertificates.NONE);
-    }
-
     private interface Format<T> {
-        T parse(byte[] content) throws InvalidPemException;
+        @Nullable T parse(byte[] content) throws InvalidPemException;
     }
 
     private <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
@@ -74,7 +63,7 @@ final class TlsLoader {
             byte[] content = content(path);
             // The first of two readings, so that a file that changes between them is loaded again.
             contents.putIfAbsent(path, ByteString.copyFrom(content));
-            return Optional.of(format.parse(content));
+            return Optional.ofNullable(format.parse(content));
         } catch (NoSuchFileException e) {
             error(file, path, "is not there");
         } catch (IOException e) {
@@ -85,22 +74,17 @@ final class TlsLoader {
         return Optional.empty();
     }
 
-    private List<X509Certificate> certificates(TlsFile file, Path path, Optional<PemFile> pem) {
-        try {
-            return pem.isEmpty() ? List.of() : Certificates.read(pem.get());
-        } catch (InvalidPemException e) {
-            error(file, path, e.problem());
-            return List.of();
-        }
+    private List<X509Certificate> certificates(TlsFile file, Path path) {
+        return read(file, path, content -> Certificates.read(PemFile.parse(content)))
+                .orElse(List.of());
     }
 
-    private @Nullable PrivateKey key(Optional<PemFile> pem, X509Certificate of) {
-        try {
-            return pem.isEmpty() ? null : PrivateKeys.read(pem.get(), of.getPublicKey());
-        } catch (InvalidPemException e) {
-            error(TlsFile.KEY, tls.keyFile(), e.problem());
-            return null;
-        }
+    /** Null without a certificate, because then only the form of the key file can be checked. */
+    private static @Nullable KeyManager own(List<X509Certificate> chain, byte[] keyFile) throws InvalidPemException {
+        PemFile pem = PemFile.parse(keyFile);
+        return chain.isEmpty()
+                ? null
+                : new OwnCertificate(chain, PrivateKeys.read(pem, chain.get(0).getPublicKey()));
     }
 
     private void error(TlsFile file, Path path, String problem) {

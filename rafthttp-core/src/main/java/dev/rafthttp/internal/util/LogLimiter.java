@@ -4,6 +4,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+import org.slf4j.helpers.FormattingTuple;
+import org.slf4j.helpers.MessageFormatter;
 
 /** Allows a few log lines per interval, and tells the next line how many were suppressed. Any thread. */
 public final class LogLimiter {
@@ -32,6 +37,28 @@ public final class LogLimiter {
         this.nanoClock = nanoClock;
         this.lines = lines;
         this.nextNanos = new AtomicLong(nanoClock.getAsLong());
+    }
+
+    /** Logs a warning, as {@link #log} does. */
+    public boolean warn(Logger logger, String format, @Nullable Object... arguments) {
+        return log(logger, Level.WARN, format, arguments);
+    }
+
+    /**
+     * Logs a line if the limit allows it, followed by the number of suppressed lines.
+     *
+     * @param format with SLF4J's placeholders. A last argument that is a {@link Throwable} is logged as the cause
+     * @return whether it was logged
+     */
+    public boolean log(Logger logger, Level level, String format, @Nullable Object... arguments) {
+        long before = acquire();
+        if (before >= 0) {
+            FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
+            logger.atLevel(level)
+                    .setCause(line.getThrowable())
+                    .log("{}; {} more since the last such line", line.getMessage(), before);
+        }
+        return before >= 0;
     }
 
     /** Returns -1 if the line must not be logged. Otherwise returns how many lines were suppressed before it. */

@@ -88,7 +88,7 @@ class AckWriterTest {
 
     private void accept(Consumer<Throwable> closed) {
         receiver = bench.peer.accept(StreamType.MESSAGE, new ScriptedInbound(closed), Duration.ofDays(1));
-        acks = receiver.acknowledgeTo(out, false, CONFIG);
+        acks = receiver.acknowledgeTo(out, CONFIG);
     }
 
     private void receiveMessages(int count) {

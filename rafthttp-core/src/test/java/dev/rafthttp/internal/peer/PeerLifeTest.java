@@ -274,7 +274,7 @@ class PeerLifeTest {
         bench.send(heartbeat(1), heartbeat(2));
         stream.acknowledged(new Acknowledgement(1, 0, 0));
         bench.accept(StreamType.MESSAGE).receive(frames(heartbeat(3)));
-        bench.peer.probed(new ProbeStatus(true, 5_000_000, 1_000));
+        bench.peer.stats().probed(new ProbeStatus(true, 5_000_000, 1_000));
 
         PeerStatus status = bench.peer.status();
 

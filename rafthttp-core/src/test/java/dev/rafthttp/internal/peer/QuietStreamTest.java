@@ -187,7 +187,7 @@ class QuietStreamTest {
                 }
                 completion.succeeded();
             };
-            receiver.acknowledgeTo(output, true, config).start();
+            receiver.acknowledgeTo(output, config).start();
         }
 
         void carry() {

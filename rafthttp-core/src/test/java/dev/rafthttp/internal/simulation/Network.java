@@ -366,7 +366,7 @@ final class Network {
                 }
             };
             StreamReceiver receiver = sender.accept(type, connection, far.owner.config.timers().streamTimeout(), dial, agreed);
-            AckWriter acks = receiver.acknowledgeTo(far::write, agreed.hasFullAcks(), far.owner.config);
+            AckWriter acks = receiver.acknowledgeTo(far::write, far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
                 released[0] = true;

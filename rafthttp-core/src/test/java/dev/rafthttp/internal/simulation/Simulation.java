@@ -138,7 +138,7 @@ final class Simulation {
         hasCompression = world.chance(4);
         start(3);
         // The prober is part of the client module.
-        allLinks.forEach(link -> link.peer.probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
+        allLinks.forEach(link -> link.peer.stats().probed(new PeerStatus.ProbeStatus(true, roundTrip, 0)));
         // The first round trips have been measured by then.
         pass(20 * World.SECONDS);
         allLinks.forEach(link -> link.lostStreams = 0);

@@ -200,7 +200,7 @@ final class ClusterGuard {
     private void checkCertificate(MemberId id, List<URI> urls, HttpServletRequest request) throws RefusedException {
         Optional<String> refusal = mismatch(id, urls, ClientTrust.chainOf(Exchanges.metaData(request)));
         if (refusal.isPresent()) {
-            registry.find(id).ifPresent(Peer::impersonated);
+            registry.find(id).ifPresent(peer -> peer.stats().impersonated());
             // The names stay out of the response: in a relay they are those of the next hops.
             throw new RefusedException(Refusal.CERTIFICATE_MISMATCH, refusal.get(), "it is not that of member " + id);
         }

@@ -8,6 +8,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Ends the exchange of a request that an {@link Error} interrupts. Jetty only logs the error.
@@ -34,7 +35,7 @@ final class ErrorGuard extends HttpServlet {
             try {
                 end(request, response);
             } finally {
-                log(request, e);
+                log.log(LOG, Level.ERROR, "{} {} ended by an error", request.getMethod(), request.getRequestURI(), e);
             }
         }
     }
@@ -47,17 +48,5 @@ final class ErrorGuard extends HttpServlet {
             return;
         }
         Exchanges.abort(Exchanges.open(request));
-    }
-
-    private void log(HttpServletRequest request, Error cause) {
-        long suppressed = log.acquire();
-        if (suppressed >= 0) {
-            LOG.error(
-                    "{} {} ended by an error; {} more since the last such line",
-                    request.getMethod(),
-                    request.getRequestURI(),
-                    suppressed,
-                    cause);
-        }
     }
 }

@@ -49,7 +49,6 @@ final class InboundPushStream implements ContentReader.Sink {
             StreamConnection connection,
             Peer peer,
             StreamReceiver receiver,
-            boolean hasFullAcks,
             PeerEnvironment environment) {
         this.exchange = exchange;
         this.request = request;
@@ -62,7 +61,6 @@ final class InboundPushStream implements ContentReader.Sink {
         this.acks = receiver.acknowledgeTo(
                 (bytes, ended) -> response.write(
                         false, bytes, Callback.from(InvocationType.NON_BLOCKING, ended::succeeded, ended::failed)),
-                hasFullAcks,
                 environment.config());
         this.reader = new ContentReader(request, environment.executor(), this);
         connection.readBy(reader);
@@ -102,7 +100,7 @@ final class InboundPushStream implements ContentReader.Sink {
             return;
         }
         StreamType type = receiver.type();
-        peer.streamLine(type).ifPresent(end -> LOG.info("peer {} ended its {} stream{}", peer.id(), type.label(), end));
+        peer.stats().streamLine(type).ifPresent(end -> LOG.info("peer {} ended its {} stream{}", peer.id(), type.label(), end));
         connection.release();
         // A member ends its body only to open the stream again. Otherwise it closes the connection.
         over(new Reopening());

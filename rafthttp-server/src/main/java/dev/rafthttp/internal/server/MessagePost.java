@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -160,7 +161,7 @@ final class MessagePost implements ContentReader.Sink {
             ByteString encoded = body.take();
             if (new UploadHeaders(((HttpServletRequest) exchange.getRequest())::getHeader)
                     .isDamaged(encoded.asReadOnlyByteBufferList())) {
-                sender.ifPresent(Peer::damagedPost);
+                sender.ifPresent(peer -> peer.stats().checksumMismatch(Lane.PIPELINE));
                 throw new RefusedException(
                         Refusal.CHECKSUM_MISMATCH, "its " + encoded.size() + " bytes were altered on their way");
             }

@@ -117,7 +117,7 @@ final class ServletStreamRequest implements StreamRequest {
                 response().setHeader(Protocol.PROXIED, "true");
             }
             guard.closeWhenUntrusted(peer, connection, over, receiver::close);
-            new InboundPushStream(exchange, core, stream, peer, receiver, extensions.hasFullAcks(), environment).open();
+            new InboundPushStream(exchange, core, stream, peer, receiver, environment).open();
         } catch (Error e) {
             // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
             receiver.close(e);
@@ -168,7 +168,7 @@ final class ServletStreamRequest implements StreamRequest {
     }
 
     private void log(String line) {
-        peer.streamLine(type)
+        peer.stats().streamLine(type)
                 .ifPresent(end -> LOG.info(line, peer.id(), connection.getRemoteSocketAddress(), type.label(), end));
     }
 

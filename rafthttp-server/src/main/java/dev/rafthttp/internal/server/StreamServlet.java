@@ -76,7 +76,7 @@ final class StreamServlet extends HttpServlet {
                 return;
             }
             guard.checkNotDuplicate(peer, spec.type, spec.direction, request);
-            peer.versionAnnounced(version);
+            peer.stats().versionAnnounced(version);
             couple(
                     peer,
                     spec,

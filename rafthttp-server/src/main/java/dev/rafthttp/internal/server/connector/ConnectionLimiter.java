@@ -357,23 +357,8 @@ public final class ConnectionLimiter implements Connection.Listener {
 
     private void count(Reason reason, TrackedConnection tracked) {
         Objects.requireNonNull(counts.get(reason)).increment();
-        long suppressed = Objects.requireNonNull(logs.get(reason)).acquire();
-        if (suppressed < 0) {
-            return;
-        }
-        if (reason == Reason.TOO_FAST) {
-            LOG.warn(
-                    "delayed a request from {}: {}; {} more since the last such line",
-                    tracked.address,
-                    reason.text,
-                    suppressed);
-        } else {
-            LOG.warn(
-                    "refused a connection from {}: {}; {} more since the last such line",
-                    tracked.address,
-                    reason.text,
-                    suppressed);
-        }
+        String action = reason == Reason.TOO_FAST ? "delayed a request" : "refused a connection";
+        Objects.requireNonNull(logs.get(reason)).warn(LOG, "{} from {}: {}", action, tracked.address, reason.text);
     }
 
     /** How many connections were closed, or their requests refused or delayed, for a reason. */

@@ -101,15 +101,9 @@ final class RefusedHandshakes implements SslHandshakeListener {
         String message = failure.getMessage();
         String said = LogText.oneLine(message == null ? Failures.brief(failure) : message);
         Reason reason = Reason.of(failure, said);
-        long suppressed = Objects.requireNonNull(logs.get(reason)).acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "refused a TLS connection from {}: {} ({}); {} more since the last such line",
-                    from,
-                    reason.text,
-                    LogText.shortened(said, SHOWN_CHARACTERS),
-                    suppressed);
-        }
+        LogLimiter log = Objects.requireNonNull(logs.get(reason));
+        String shown = LogText.shortened(said, SHOWN_CHARACTERS);
+        log.warn(LOG, "refused a TLS connection from {}: {} ({})", from, reason.text, shown);
     }
 
     /** How many handshakes have failed. */
