@@ -19,9 +19,6 @@ public interface Compression {
     /** Begins the state of one stream, whose memory has a bound that no input can raise. */
     Decompressor newDecompressor();
 
-    /** An upper bound of the bytes outside of the heap that the open compressors and decompressors hold. */
-    long nativeBytes();
-
     /** The space that a compressor gets for so many bytes of input. */
     static int maxCompressedBytes(int inputBytes) {
         return inputBytes + inputBytes / 64 + 128;

@@ -23,7 +23,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
@@ -76,7 +75,7 @@ class SnapshotUploadIT {
     private final Path file;
     private final FileSnapshotStore store;
     private final HttpProxy proxy = new HttpProxy(NOWHERE, HttpProxy.Chunked.PASSED);
-    private final Compression deflate = new CountedDeflate();
+    private final CountedDeflate deflate = new CountedDeflate();
     private final Set<MemberId> compressing = new HashSet<>();
     private final Map<MemberId, Checksums> checksums = new HashMap<>();
     private JettyRaftTransport follower;

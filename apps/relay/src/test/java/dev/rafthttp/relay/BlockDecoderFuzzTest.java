@@ -9,7 +9,6 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.testkit.RandomChunks;
@@ -34,7 +33,7 @@ public class BlockDecoderFuzzTest {
     /** Two buffers of a block, less their free bytes. */
     private static final int BUDGET_BYTES = 256 << 10;
 
-    private static final Compression ZSTD = new ZstdCompression();
+    private static final ZstdCompression ZSTD = new ZstdCompression();
 
     private record Outcome(long bytes, long digest, int mismatches, String end) {}
 

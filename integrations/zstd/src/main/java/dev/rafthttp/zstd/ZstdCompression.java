@@ -59,7 +59,7 @@ public final class ZstdCompression implements Compression {
         return "zstd";
     }
 
-    @Override
+    /** An upper bound of the bytes outside of the heap that the open compressors and decompressors hold. */
     public long nativeBytes() {
         return nativeBytes.get();
     }

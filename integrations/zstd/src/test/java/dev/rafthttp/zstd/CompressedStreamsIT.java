@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CompressedStreamsIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    private final Compression zstd = new ZstdCompression();
+    private final ZstdCompression zstd = new ZstdCompression();
     private final List<Member> members = new ArrayList<>();
     private final Random random = new Random(1);
 
@@ -291,7 +291,7 @@ class CompressedStreamsIT {
     private record Hostile(int windowLog, int bytes) implements Compression {
         static final int TRIGGER_BYTES = 20_000;
         private static final int BLOCK_BYTES = 128 << 10;
-        private static final Compression HONEST = new ZstdCompression();
+        private static final ZstdCompression HONEST = new ZstdCompression();
 
         @Override
         public String name() {
@@ -326,11 +326,6 @@ class CompressedStreamsIT {
         @Override
         public Decompressor newDecompressor() {
             return HONEST.newDecompressor();
-        }
-
-        @Override
-        public long nativeBytes() {
-            return HONEST.nativeBytes();
         }
     }
 }

@@ -11,7 +11,6 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.testkit.GeneratedData;
@@ -47,7 +46,7 @@ class CompressedUploadsIT {
             .build();
     private static final long CONTENT_BYTES = BYTES + MESSAGE.getSerializedSize() + Long.BYTES;
 
-    private final Compression zstd = new ZstdCompression();
+    private final ZstdCompression zstd = new ZstdCompression();
     private final List<Member> members = new ArrayList<>();
     private final FileSnapshotStore store;
     private final byte[] text;

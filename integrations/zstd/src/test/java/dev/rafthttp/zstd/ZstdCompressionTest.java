@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ZstdCompressionTest {
-    private final Compression zstd = new ZstdCompression();
+    private final ZstdCompression zstd = new ZstdCompression();
     private final Compressor compressor = zstd.newCompressor();
     private final Decompressor decompressor = zstd.newDecompressor();
     private final Random random = new Random(1);

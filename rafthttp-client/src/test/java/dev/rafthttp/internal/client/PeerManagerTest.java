@@ -395,11 +395,11 @@ class PeerManagerTest {
     @Test
     void shouldRefuseToStartWhenItWasStartedOrClosed() {
         manager.start();
-        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("RUNNING");
+        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("started before");
         assertThat(manager.isRunning()).isTrue();
 
         manager.close();
-        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("CLOSED");
+        assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("closed before");
         assertThat(manager.isRunning()).isFalse();
     }
 

@@ -5,7 +5,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.raftpb.Entry;
@@ -260,16 +259,6 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     final boolean give(Message whole, int encodedBytes, FrameSink out) {
         decodedBytes = 0;
         if (out.message(whole, encodedBytes)) {
-            charge.release();
-            return true;
-        }
-        return false;
-    }
-
-    /** The same for a message in an envelope. */
-    final boolean give(Envelope whole, int encodedBytes, FrameSink out) {
-        decodedBytes = 0;
-        if (out.envelope(whole, encodedBytes)) {
             charge.release();
             return true;
         }

@@ -1,10 +1,11 @@
 package dev.rafthttp.internal.codec;
 
-import dev.rafthttp.internal.util.LongMap;
 import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +17,7 @@ public final class GroupEncoder {
     private final FrameEncoder frames;
     private final int maxSlots;
     private final List<Slot> slots = new ArrayList<>();
-    private final LongMap<Slot> byGroup = new LongMap<>();
+    private final Map<Long, Slot> byGroup = new HashMap<>();
 
     /** The slots with repeats that have not been written. */
     private final BitSet repeated = new BitSet();

@@ -69,11 +69,6 @@ public final class BatchReceiver {
         return receiver.isClosed();
     }
 
-    /** Closes the stream. Later batches are refused. */
-    public void close(Throwable cause) {
-        receiver.close(cause);
-    }
-
     /** Takes a batch, which may repeat earlier ones. */
     public void receive(Batch batch, Responder responder) {
         mailbox.executeLater(() -> take(batch, responder));

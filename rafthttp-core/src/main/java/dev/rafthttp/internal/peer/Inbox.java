@@ -18,6 +18,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.support.FairQueue;
 import dev.rafthttp.support.GroupDispatcher;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -197,11 +198,19 @@ final class Inbox {
         }
     }
 
-    /** The rule that the message of a snapshot breaks; null if it breaks none. */
-    @Nullable DropReason checkSnapshot(long group, Message m) {
-        return group == Envelope.NO_GROUP
-                ? rules.checkReceivedSnapshot(m, peer)
-                : rules.checkInGroup(m, peer, Lane.PIPELINE);
+    /**
+     * The rule that a posted message breaks, which is then counted as dropped; empty if it breaks none.
+     *
+     * @param hasData whether it comes with the data of a snapshot
+     */
+    Optional<DropReason> checkPost(long group, Message m, boolean hasData) {
+        Envelope envelope = new Envelope(peer, group, m);
+        Optional<DropReason> broken = Optional.ofNullable(
+                hasData && group == Envelope.NO_GROUP
+                        ? rules.checkReceivedSnapshot(m, peer)
+                        : check(Lane.PIPELINE, envelope));
+        broken.ifPresent(reason -> dropped(Lane.PIPELINE, envelope, reason));
+        return broken;
     }
 
     /**

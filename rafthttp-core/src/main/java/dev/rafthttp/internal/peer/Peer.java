@@ -611,9 +611,9 @@ public final class Peer {
         return inbox.takePost(m);
     }
 
-    /** Counts a message that came as a post of this peer, with data or without, and was refused. */
-    public void refusedPost(Message m, DropReason reason) {
-        stats.droppedReceived(Lane.PIPELINE, Envelope.NO_GROUP, m, reason);
+    /** The rule that a message breaks which the peer has posted, which is then counted as dropped; empty if none. */
+    public Optional<DropReason> checkPost(Message m) {
+        return inbox.checkPost(Envelope.NO_GROUP, m, false);
     }
 
     /**
@@ -658,9 +658,7 @@ public final class Peer {
 
     /** The rule that the message of a snapshot from the peer breaks, which is then counted as dropped; empty if it breaks none. */
     public Optional<DropReason> checkSnapshot(long group, Message m) {
-        Optional<DropReason> broken = Optional.ofNullable(inbox.checkSnapshot(group, m));
-        broken.ifPresent(reason -> stats.droppedReceived(Lane.PIPELINE, group, m, reason));
-        return broken;
+        return inbox.checkPost(group, m, true);
     }
 
     /**

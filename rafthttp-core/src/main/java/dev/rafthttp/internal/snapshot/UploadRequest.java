@@ -50,10 +50,6 @@ public sealed interface UploadRequest {
      *     that of the body
      */
     record Part(String id, long offset, int crc32c, List<ByteBuffer> body, boolean isCompressed) implements ToUpload {
-        /** A part that is not compressed. */
-        public Part(String id, long offset, int crc32c, List<ByteBuffer> body) {
-            this(id, offset, crc32c, body, false);
-        }
 
         /** The same bytes, marked as compressed. */
         public Part compressed() {
@@ -64,7 +60,7 @@ public sealed interface UploadRequest {
         public static Part of(String id, long offset, List<ByteBuffer> body) {
             CRC32C checksum = new CRC32C();
             body.forEach(piece -> checksum.update(piece.duplicate()));
-            return new Part(id, offset, (int) checksum.getValue(), body);
+            return new Part(id, offset, (int) checksum.getValue(), body, false);
         }
 
         /** The size of the body. */

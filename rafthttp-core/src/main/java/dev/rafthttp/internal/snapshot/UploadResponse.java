@@ -14,12 +14,7 @@ public sealed interface UploadResponse {
      * @param encodings the algorithms with which parts may be compressed
      */
     record Accepted(String id, long offset, ByteString sha256, int maxPartBytes, List<String> encodings)
-            implements UploadResponse {
-        /** Of a receiver without compression. */
-        public Accepted(String id, long offset, ByteString sha256, int maxPartBytes) {
-            this(id, offset, sha256, maxPartBytes, List.of());
-        }
-    }
+            implements UploadResponse {}
 
     /** A response without details. */
     enum Status implements UploadResponse {

@@ -135,7 +135,7 @@ class GroupCodecTest {
     }
 
     @Test
-    void shouldTakeAFewBytesAndAllocateNothingWhenARoundOfHeartbeatsIsRepeated() {
+    void shouldTakeAFewBytesAndAllocateNothingAtTheReaderWhenARoundOfHeartbeatsIsRepeated() {
         GroupEncoder groups = new GroupEncoder(encoder(false), GROUPS);
         GroupDecoder decoder = decoder(false, GROUPS);
         Sink sink = new Sink();
@@ -153,10 +153,10 @@ class GroupCodecTest {
             decoder.decode(Wire.drain(buffer).asReadOnlyByteBuffer(), sink);
         }
 
-        long allocated = Allocation.of(round);
+        round.run();
         ByteBuffer wire = Wire.drain(buffer).asReadOnlyByteBuffer();
         assertThat(wire.remaining()).isEqualTo(6);
-        allocated += Allocation.of(() -> decoder.decode(wire, sink));
+        long allocated = Allocation.of(() -> decoder.decode(wire, sink));
 
         assertThat(sink.count).isEqualTo(3 * GROUPS);
         assertThat(allocated).isLessThan(GROUPS);

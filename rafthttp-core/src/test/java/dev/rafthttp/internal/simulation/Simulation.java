@@ -15,7 +15,6 @@ import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.snapshot.Uploads;
-import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,7 +62,7 @@ final class Simulation {
     private boolean hasCompression;
     private boolean hasQuietStreams;
     private boolean hasGroups;
-    private final Compression compression = new CountedDeflate();
+    private final CountedDeflate compression = new CountedDeflate();
 
     /** By the bits of the two members' IDs. */
     private final Map<Long, Dialect> dialects = new HashMap<>();

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.Batch.Position;
@@ -13,25 +12,17 @@ import dev.rafthttp.internal.util.LogText;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One finite post of a stream: collects its body, gives it to the stream's receiver, and responds. */
-final class BatchPost implements ContentReader.Sink {
+final class BatchPost {
 
     private static final Logger LOG = LoggerFactory.getLogger(BatchPost.class);
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
     private static final Pattern OFFSET = Pattern.compile("\\d{1,18}");
-
-    private final ClusterGuard guard;
-    private final AsyncContext exchange;
-    private final Headers headers;
-    private final BatchReceiver stream;
-    private final MemoryBudget.Charge charge;
-    private final BodyBuffer body;
 
     /** What the headers of a post say about its batch. */
     record Headers(String id, long offset, Position position) {
@@ -69,50 +60,31 @@ final class BatchPost implements ContentReader.Sink {
         }
     }
 
-    BatchPost(
+    private BatchPost() {}
+
+    /** @param charge pays for the body until the stream has it, which keeps at most this one batch */
+    static void read(
             PeerEnvironment environment,
             ClusterGuard guard,
-            AsyncContext exchange,
+            HttpServletRequest request,
             Headers headers,
             BatchReceiver stream,
             MemoryBudget.Charge charge) {
-        this.guard = guard;
-        this.exchange = exchange;
-        this.headers = headers;
-        this.stream = stream;
-        this.charge = charge;
-        this.body = new BodyBuffer(
-                environment, Protocol.MAX_BATCH_BYTES, exchange.getRequest().getContentLengthLong(), charge);
+        AsyncContext exchange = Exchanges.open(request);
+        BodyBuffer body = new BodyBuffer(environment, Protocol.MAX_BATCH_BYTES, request.getContentLengthLong(), charge);
+        Runnable whole = () -> {
+            charge.close();
+            ByteBuffer bytes = ByteBuffer.wrap(body.take().toByteArray());
+            stream.receive(new Batch(headers.offset, headers.position, bytes), responder(guard, exchange));
+        };
+        body.read(request, environment.executor(), whole, cause -> {
+            charge.close();
+            guard.refuseOrAbort(exchange, cause);
+        });
     }
 
     private static RefusedException invalid(String why) {
         return new RefusedException(Refusal.INVALID_BATCH, why, why);
-    }
-
-    @Override
-    public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
-        body.add(arrived);
-        return true;
-    }
-
-    @Override
-    public void end() {
-        // From here on the stream keeps at most this one batch.
-        charge.close();
-        stream.receive(
-                new Batch(headers.offset, headers.position, ByteBuffer.wrap(body.take().toByteArray())),
-                responder(guard, exchange));
-    }
-
-    @Override
-    public void failed(Throwable cause) {
-        charge.close();
-        if (cause instanceof RefusedException refused) {
-            guard.refuse(exchange, refused);
-        } else {
-            // No response, so that the sender repeats the batch.
-            Exchanges.abort(exchange);
-        }
     }
 
     /** Responds to the post of a batch. */

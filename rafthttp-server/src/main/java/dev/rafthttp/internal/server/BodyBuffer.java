@@ -3,13 +3,17 @@ package dev.rafthttp.internal.server;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Refusal;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.eclipse.jetty.util.BufferUtil;
 
 /**
@@ -71,6 +75,33 @@ final class BodyBuffer {
             }
             size += BufferUtil.put(arrived, last);
         }
+    }
+
+    /**
+     * Reads the whole body of a request, without blocking.
+     *
+     * @param whole run when it has arrived
+     * @param failed gets what {@link #add} throws, or the failure of the connection
+     */
+    void read(HttpServletRequest request, Executor executor, Runnable whole, Consumer<Throwable> failed) {
+        ContentReader.Sink sink = new ContentReader.Sink() {
+            @Override
+            public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
+                add(arrived);
+                return true;
+            }
+
+            @Override
+            public void end() {
+                whole.run();
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                failed.accept(cause);
+            }
+        };
+        new ContentReader(Exchanges.body(request), executor, sink).start();
     }
 
     /** How many bytes have arrived. */

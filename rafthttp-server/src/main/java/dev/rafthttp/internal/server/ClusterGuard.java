@@ -4,7 +4,7 @@ import static dev.rafthttp.internal.util.LogText.quoted;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.Lane;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.PeerUrls;
@@ -15,7 +15,6 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
 import dev.rafthttp.internal.peer.StreamOrigin;
-import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.protocol.RemovalCheck;
@@ -62,7 +61,6 @@ final class ClusterGuard {
     private final TransportConfig config;
     private final RemovalCheck removed;
     private final PeerRegistry registry;
-    private final MessageRules rules;
 
     /** Decides which members the certificates of dialling peers may speak for. */
     private final MemberBinding binding;
@@ -77,7 +75,6 @@ final class ClusterGuard {
         this.config = environment.config();
         this.removed = new RemovalCheck(environment.callback());
         this.registry = registry;
-        this.rules = new MessageRules(config.memberId(), removed, config.unknownTypes());
         this.binding = config.tls()
                 .filter(PeerTls::clientCertAuth)
                 .map(PeerTls::binding)
@@ -362,13 +359,13 @@ final class ClusterGuard {
      */
     Peer checkMessage(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
         Peer sender = senderOf(m, named, request);
-        return check(m, sender, rules.checkReceived(m, sender.id(), Lane.PIPELINE));
+        return check(m, sender, sender.checkPost(m));
     }
 
     /** Refuses a message that was posted with data, if it breaks a rule; otherwise as {@link #checkMessage}. */
     Peer checkSnapshot(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
         Peer sender = senderOf(m, named, request);
-        return check(m, sender, rules.checkReceivedSnapshot(m, sender.id()));
+        return check(m, sender, sender.checkSnapshot(Envelope.NO_GROUP, m));
     }
 
     private Peer senderOf(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
@@ -389,9 +386,9 @@ final class ClusterGuard {
         return known(new MemberId(m.getFrom()), request);
     }
 
-    private Peer check(Message m, Peer sender, @Nullable DropReason refused) throws RefusedException {
-        if (refused != null) {
-            sender.refusedPost(m, refused);
+    private Peer check(Message m, Peer sender, Optional<DropReason> broken) throws RefusedException {
+        if (broken.isPresent()) {
+            DropReason refused = broken.get();
             throw new RefusedException(
                     Refusal.of(refused),
                     m.getType() + " from member " + Long.toHexString(m.getFrom()) + " to member "
@@ -453,6 +450,15 @@ final class ClusterGuard {
                     suppressed);
         }
         refused.respond(exchange, then);
+    }
+
+    /** Ends an exchange whose body was not read. Without a refusal it gets no response, so its sender repeats it. */
+    void refuseOrAbort(AsyncContext exchange, Throwable cause) {
+        if (cause instanceof RefusedException refused) {
+            refuse(exchange, refused);
+        } else {
+            Exchanges.abort(exchange);
+        }
     }
 
     /** Responds with a refusal, and ends the exchange. */

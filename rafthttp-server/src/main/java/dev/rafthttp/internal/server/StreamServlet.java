@@ -2,8 +2,8 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.Peer;
@@ -98,14 +98,8 @@ final class StreamServlet extends HttpServlet {
             throws RefusedException {
         Optional<BatchReceiver> stream = peer.batches(type, batch.id());
         if (stream.isPresent()) {
-            BatchPost post = new BatchPost(
-                    environment,
-                    guard,
-                    Exchanges.open(request),
-                    batch,
-                    stream.get(),
-                    environment.received().shareOf(Optional.of(peer.id())).open());
-            new ContentReader(Exchanges.body(request), environment.executor(), post).start();
+            MemoryBudget budget = environment.received().shareOf(Optional.of(peer.id()));
+            BatchPost.read(environment, guard, request, batch, stream.get(), budget.open());
         } else if (batch.position() != Batch.Position.FIRST) {
             throw new RefusedException(
                     Refusal.UNKNOWN_STREAM, "stream " + batch.id() + " was never opened, or has been replaced");

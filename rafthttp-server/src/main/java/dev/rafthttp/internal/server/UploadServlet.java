@@ -2,7 +2,6 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -21,7 +20,6 @@ import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -29,7 +27,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,13 +128,15 @@ final class UploadServlet extends HttpServlet {
             throw outOfMemory(e);
         }
         AsyncContext exchange = Exchanges.open(request);
-        Consumer<List<ByteBuffer>> whole = bytes -> uploads.handle(sender, withBody.apply(bytes), result -> {
+        BodyBuffer body = new BodyBuffer(environment, limit, request.getContentLengthLong(), charge);
+        Runnable whole = () -> uploads.handle(sender, withBody.apply(body.takePieces()), result -> {
             charge.close();
             respond(exchange, result);
         });
-        BodyBuffer buffer = new BodyBuffer(environment, limit, request.getContentLengthLong(), charge);
-        new ContentReader(Exchanges.body(request), environment.executor(), new Body(exchange, buffer, charge, whole))
-                .start();
+        body.read(request, environment.executor(), whole, cause -> {
+            charge.close();
+            guard.refuseOrAbort(exchange, cause instanceof MemoryLimitException ? outOfMemory(cause) : cause);
+        });
     }
 
     private static RefusedException outOfMemory(Throwable cause) {
@@ -148,46 +147,6 @@ final class UploadServlet extends HttpServlet {
         return WITHOUT_CAUSE.contains(refused.refusal())
                 ? new RefusedException(refused.refusal(), refused.why())
                 : new RefusedException(refused.refusal(), refused.why(), refused.why());
-    }
-
-    /** Collects the body of a request. */
-    private final class Body implements ContentReader.Sink {
-        private final AsyncContext exchange;
-        private final BodyBuffer buffer;
-        private final MemoryBudget.Charge charge;
-        private final Consumer<List<ByteBuffer>> whole;
-
-        Body(AsyncContext exchange, BodyBuffer buffer, MemoryBudget.Charge charge, Consumer<List<ByteBuffer>> whole) {
-            this.exchange = exchange;
-            this.buffer = buffer;
-            this.charge = charge;
-            this.whole = whole;
-        }
-
-        @Override
-        public boolean bytes(ByteBuffer arrived) throws IOException, RefusedException {
-            try {
-                buffer.add(arrived);
-            } catch (MemoryLimitException e) {
-                throw outOfMemory(e);
-            }
-            return true;
-        }
-
-        @Override
-        public void end() {
-            whole.accept(buffer.takePieces());
-        }
-
-        @Override
-        public void failed(Throwable cause) {
-            charge.close();
-            if (cause instanceof RefusedException refused) {
-                guard.refuse(exchange, refused);
-            } else {
-                Exchanges.abort(exchange);
-            }
-        }
     }
 
     private void respond(AsyncContext exchange, UploadResponse result) {

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** How the bodies of parts are read. */
 class UploadServletTest {
     private final MemoryBudget budget;
-    private final Compression deflate = new CountedDeflate();
+    private final CountedDeflate deflate = new CountedDeflate();
 
     @AutoClose
     private final JettyRaftTransport member;

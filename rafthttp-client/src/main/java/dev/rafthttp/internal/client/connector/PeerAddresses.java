@@ -76,7 +76,7 @@ public final class PeerAddresses implements SocketAddressResolver {
      * @param patience how long a dial waits for the address of a name that never had one
      */
     public PeerAddresses(Executor executor, Scheduler scheduler, Duration patience) {
-        this(InetAddress::getAllByName, executor, scheduler, patience);
+        this(InetAddress::getAllByName, executor, scheduler, patience, SILENCE);
     }
 
     /**
@@ -90,11 +90,6 @@ public final class PeerAddresses implements SocketAddressResolver {
         this.scheduler = scheduler;
         this.patience = patience;
         this.silence = silence;
-    }
-
-    /** The same, with the usual silence. */
-    PeerAddresses(Lookup lookup, Executor executor, Scheduler scheduler, Duration patience) {
-        this(lookup, executor, scheduler, patience, SILENCE);
     }
 
     @Override

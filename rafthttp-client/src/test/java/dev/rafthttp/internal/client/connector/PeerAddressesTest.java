@@ -39,7 +39,8 @@ class PeerAddressesTest {
     private Executor pool = lookups::add;
 
     private final ManualScheduler time = new ManualScheduler();
-    private final PeerAddresses addresses = new PeerAddresses(this::lookUp, task -> pool.execute(task), time, PATIENCE);
+    private final PeerAddresses addresses =
+            new PeerAddresses(this::lookUp, task -> pool.execute(task), time, PATIENCE, PeerAddresses.SILENCE);
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "10.0.12.200", "[::1]", "[fe80::1:2]", "[::ffff:10.0.0.1]"})
