@@ -30,6 +30,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.time.Duration;
@@ -83,11 +84,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         CLOSED
     }
 
-    /**
-     * Makes a manager on a runtime that others use too.
-     *
-     * @param runtime its owner starts it before this manager, and closes it afterwards
-     */
+    /** @param runtime its owner starts it before this manager, and closes it afterwards */
     public PeerManager(TransportRuntime runtime) {
         this.runtime = runtime;
         environment = runtime.environment();
@@ -508,7 +505,6 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public String toString() {
-        return "peers of member " + config.memberId() + ", " + state + ": "
-                + peers.keySet();
+        return "peers of member " + config.memberId() + ", " + state + ": " + peers.keySet();
     }
 }

@@ -63,14 +63,16 @@ final class ResponseErrors {
                 new IncompatibleVersionException(who + " does not work with this member's version");
             case OTHER_CLUSTER ->
                 new ClusterMismatchException(
-                        who + " belongs to another cluster, " + LogText.shortened(headers.get(Protocol.CLUSTER_ID), SHOWN_CHARACTERS));
+                        who + " belongs to another cluster, "
+                                + LogText.shortened(headers.get(Protocol.CLUSTER_ID), SHOWN_CHARACTERS));
             case OTHER_MEMBER -> new ClusterMismatchException(who + " is another member than the one that was dialled");
             case OTHER_DIALECT ->
                 new IncompatibleVersionException(
                         who + " has this member configured with the other dialect, and does not take its streams");
             case TOO_LARGE -> new FrameTooLargeException(who + " does not take a message of this size (413)");
             case UNREACHABLE ->
-                new PeerUnreachableException(who + " responded with " + status + " \"" + LogText.shortened(text, SHOWN_CHARACTERS) + "\""
+                new PeerUnreachableException(who + " responded with " + status + " \""
+                        + LogText.shortened(text, SHOWN_CHARACTERS) + "\""
                         + (Refusal.isFromMember(ours, headers::get) ? "" : " without the ID of cluster " + ours));
         };
     }

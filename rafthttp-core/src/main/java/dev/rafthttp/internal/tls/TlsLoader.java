@@ -30,7 +30,8 @@ final class TlsLoader {
     }
 
     TlsMaterial load() throws TlsFilesException {
-        List<X509Certificate> chain = tls.hasCertificate() ? certificates(TlsFile.CERTIFICATE, tls.certFile()) : List.of();
+        List<X509Certificate> chain =
+                tls.hasCertificate() ? certificates(TlsFile.CERTIFICATE, tls.certFile()) : List.of();
         Optional<KeyManager> own =
                 tls.hasCertificate() ? read(TlsFile.KEY, tls.keyFile(), pem -> own(chain, pem)) : Optional.empty();
         List<X509Certificate> trusted = tls.trustedCaFile()

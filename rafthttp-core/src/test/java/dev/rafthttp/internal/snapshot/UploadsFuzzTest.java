@@ -181,7 +181,7 @@ public class UploadsFuzzTest {
                     ? headers(fields, "", UploadHeaders.CONTENT_DIGEST).checksum()
                     : intact.crc32c();
             String of = snapshot;
-            request(new Part(id, intact.offset(), checksum, intact.body()), response -> {
+            request(new Part(id, intact.offset(), checksum, intact.body(), false), response -> {
                 if (response == Status.DONE) {
                     contents.merge(of, body, ByteString::concat);
                 }

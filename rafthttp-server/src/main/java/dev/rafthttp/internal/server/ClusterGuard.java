@@ -106,7 +106,8 @@ final class ClusterGuard {
         if (!Refusal.isFromMember(config.clusterId(), request::getHeader)) {
             throw new RefusedException(
                     Refusal.CLUSTER_ID_MISMATCH,
-                    "its cluster is " + quoted(request.getHeader(Protocol.CLUSTER_ID)) + ", ours " + config.clusterId());
+                    "its cluster is " + quoted(request.getHeader(Protocol.CLUSTER_ID)) + ", ours "
+                            + config.clusterId());
         }
         return theirs;
     }

@@ -100,7 +100,9 @@ final class InboundPushStream implements ContentReader.Sink {
             return;
         }
         StreamType type = receiver.type();
-        peer.stats().streamLine(type).ifPresent(end -> LOG.info("peer {} ended its {} stream{}", peer.id(), type.label(), end));
+        peer.stats()
+                .streamLine(type)
+                .ifPresent(end -> LOG.info("peer {} ended its {} stream{}", peer.id(), type.label(), end));
         connection.release();
         // A member ends its body only to open the stream again. Otherwise it closes the connection.
         over(new Reopening());
