@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -158,7 +159,14 @@ class FailureTest {
     @ParameterizedTest
     @FieldSource("FAILURES")
     void shouldCloseAStreamWhenTheCouplerThrowsAtWhetherItIsReadable(Throwable failure) {
-        Peer peer = peer(fixture.metrics, throwing(StreamCoupler.class, failure), fixture.executor);
+        StreamCoupler broken = throwing(StreamCoupler.class, failure);
+        StreamCoupler coupler = new StreamCoupler() {
+            @Override
+            public CompletionStage<Void> whenReadable(MemberId id, StreamType type) {
+                return broken.whenReadable(id, type);
+            }
+        };
+        Peer peer = peer(fixture.metrics, coupler, fixture.executor);
         List<Throwable> causes = new ArrayList<>();
 
         peer.accept(StreamType.MESSAGE, new ScriptedInbound(causes::add), Duration.ofSeconds(3))
