@@ -58,7 +58,8 @@ class PeerUrlsTest {
         assertThatThrownBy(() -> PeerUrls.check(List.of(URI.create("http://a:2380"), URI.create(url))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(
-                        "peer URL \"" + url + "\" is not of the form http://host:port or https://host:port: " + reason);
+                        "peer URL \"" + url.replace("user:secret", "xxxxx")
+                                + "\" is not of the form http://host:port or https://host:port: " + reason);
     }
 
     @ParameterizedTest
