@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** An operator changes the members with etcdctl alone, while clients write. Relays are only read, and never told. */
+/** An operator changes the members with etcdctl, while clients write. Relays are told only a new member's uplink. */
 @Tag("etcd")
 class MembershipIT {
     @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
@@ -73,9 +73,11 @@ class MembershipIT {
             Puts.assertKept(written, cluster.client(cluster.member("d")));
             for (Relay relay : cluster.topology().relays()) {
                 assertThat(RelayStatus.of(relay.status()).undecodable()).isZero();
-                assertThat(relay.folder().resolve("members.json"))
-                        .as("the changes through the API")
-                        .doesNotExist();
+                if (form == Topology.Form.FOLLOWING_RELAY) {
+                    assertThat(relay.folder().resolve("members.json"))
+                            .as("the changes through the API")
+                            .doesNotExist();
+                }
             }
             System.out.printf("etcd %s, %s: all %d acknowledged puts are kept%n", version, form, written.size());
         }
