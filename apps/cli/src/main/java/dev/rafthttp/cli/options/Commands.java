@@ -179,8 +179,14 @@ public final class Commands {
     /** An unexpected failure with its causes. The debug log has the stack trace. */
     private static String causes(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getClass().getSimpleName()))
+                .map(each -> Objects.requireNonNullElseGet(each.getMessage(), () -> origin(each)))
                 .distinct()
                 .collect(Collectors.joining(": "));
+    }
+
+    /** Replaces a missing message, because a class name alone is of no use in a bug report. */
+    private static String origin(Throwable failure) {
+        StackTraceElement[] stack = failure.getStackTrace();
+        return "unexpected " + failure.getClass().getSimpleName() + (stack.length == 0 ? "" : " at " + stack[0]);
     }
 }
