@@ -29,7 +29,7 @@ class StalledClientsTest extends SidecarFixture {
     /** Four times the threads of the node's side. */
     private static final int CLIENTS = 64;
 
-    /** How many snapshots may be on their way at once. */
+    /** How many snapshots the transport takes for one peer and group. It fails the others at once. */
     private static final int SENDING = 8;
 
     private static final String OCTETS = "Content-Type: application/octet-stream\r\nContent-Length: 100000\r\n";
@@ -151,18 +151,15 @@ class StalledClientsTest extends SidecarFixture {
                                 .count())
                         .isEqualTo(CLIENTS - SENDING));
         await().untilAsserted(StalledClientsTest::assertNoThreadReadsSnapshotData);
-        List<String> responses = new ArrayList<>();
+        for (Socket client : clients) {
+            if (hasResponse(client)) {
+                assertThat(line(client)).startsWith("HTTP/1.1 502 ");
+            }
+        }
         for (Socket client : clients) {
             client.shutdownOutput();
         }
-        for (Socket client : clients) {
-            client.setSoTimeout((int) LIMIT.toMillis());
-            responses.add(line(client));
-        }
-        assertThat(responses.stream()
-                        .filter(response -> response.contains(" 503 "))
-                        .count())
-                .isEqualTo(CLIENTS - SENDING);
+        await().atMost(PATIENCE).until(() -> clients.stream().allMatch(StalledClientsTest::hasResponse));
         assertThat(json(get(nodeA.resolve("/v1/status"))).has("peers")).isTrue();
     }
 

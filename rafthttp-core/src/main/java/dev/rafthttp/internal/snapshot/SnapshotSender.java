@@ -13,6 +13,9 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +40,12 @@ public final class SnapshotSender {
     private final LogLimiter fallbackLog;
     private final Set<Job> underWay = new CopyOnWriteArraySet<>();
 
+    /**
+     * The group of each snapshot that is under way or is being admitted. Guarded by itself. A snapshot is entered
+     * before the peer checks its limits, which calls listeners and so must not happen under the lock.
+     */
+    private final List<Long> reserved = new ArrayList<>();
+
     public SnapshotSender(PeerEnvironment environment, Peer peer, SnapshotScheduler scheduler, SnapshotClient client) {
         this.environment = environment;
         this.peer = peer;
@@ -48,11 +57,22 @@ public final class SnapshotSender {
     /** Does what {@code RaftTransport.sendSnapshot} says. */
     public CompletionStage<Void> send(long group, Message message, SnapshotSource source) {
         SourceReader data = new SourceReader(source, environment.executor());
+        int ofGroup;
+        int ofAll;
+        synchronized (reserved) {
+            ofGroup = Collections.frequency(reserved, group);
+            ofAll = reserved.size();
+            reserved.add(group);
+        }
         Job job;
         try {
-            job = new Job(message, data, peer.sendingSnapshot(group, message, underWayIn(group), underWay.size()));
+            job = new Job(message, data, peer.sendingSnapshot(group, message, ofGroup, ofAll));
         } catch (RaftTransportException e) {
+            unreserve(group);
             return unsent(source, e);
+        } catch (RuntimeException e) {
+            unreserve(group);
+            throw e;
         }
         underWay.add(job);
         share.enqueue(job);
@@ -62,9 +82,10 @@ public final class SnapshotSender {
         return job.outcome.minimalCompletionStage();
     }
 
-    private int underWayIn(long group) {
-        return (int)
-                underWay.stream().filter(job -> job.delivery.group() == group).count();
+    private void unreserve(long group) {
+        synchronized (reserved) {
+            reserved.remove(Long.valueOf(group));
+        }
     }
 
     /** Closes the data of a snapshot that is not sent. */
@@ -198,7 +219,9 @@ public final class SnapshotSender {
             // Not on this stack: a long queue of snapshots that all fail at once would overflow it.
             environment.executor().execute(() -> share.release(this));
             data.close(() -> {
-                underWay.remove(this);
+                if (underWay.remove(this)) {
+                    unreserve(group());
+                }
                 if (failure == null) {
                     outcome.complete(null);
                 } else {
