@@ -57,7 +57,7 @@ public final class Coalescer<S, T> {
         this.listener = listener;
     }
 
-    /** Creates a coalescer that schedules the event for further occurrences with {@code later}. */
+    /** Records an occurrence. {@code later} schedules the event for further ones. */
     public void add(S subject, T occurrence, Later later) {
         Tally<T> tally;
         synchronized (this) {
