@@ -57,9 +57,8 @@ class PeerUrlsTest {
     void shouldSayWhatIsWrongWithEveryOtherForm(String url, String reason) {
         assertThatThrownBy(() -> PeerUrls.check(List.of(URI.create("http://a:2380"), URI.create(url))))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage(
-                        "peer URL \"" + url.replace("user:secret", "xxxxx")
-                                + "\" is not of the form http://host:port or https://host:port: " + reason);
+                .hasMessage("peer URL \"" + url.replace("user:secret", "xxxxx")
+                        + "\" is not of the form http://host:port or https://host:port: " + reason);
     }
 
     @ParameterizedTest

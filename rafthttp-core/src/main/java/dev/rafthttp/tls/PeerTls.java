@@ -157,7 +157,8 @@ public record PeerTls(
      * @throws IllegalArgumentException if it is not positive
      */
     public PeerTls renewingWithin(Duration time) {
-        return new PeerTls(certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, minVersion, time);
+        return new PeerTls(
+                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, minVersion, time);
     }
 
     /**

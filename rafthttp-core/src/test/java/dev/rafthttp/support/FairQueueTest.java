@@ -155,9 +155,11 @@ class FairQueueTest {
             passed += (int) (poll(3 * MIB).getOrDefault(HEALTHY, 0L) / MIB);
             nanos += Duration.ofMillis(50).toNanos();
         }
-        passed += (int) queue.drain().stream().filter(each -> each.group() == HEALTHY).count();
+        passed += (int)
+                queue.drain().stream().filter(each -> each.group() == HEALTHY).count();
 
-        assertThat(dropped.stream().filter(each -> each.group() == HEALTHY).count()).isZero();
+        assertThat(dropped.stream().filter(each -> each.group() == HEALTHY).count())
+                .isZero();
         assertThat(passed).isEqualTo(8);
     }
 
@@ -231,7 +233,10 @@ class FairQueueTest {
             last.put(each.group(), each.message().getIndex());
         }
         left.addAll(dropped);
-        assertThat(left.stream().mapToLong(each -> each.message().getIndex()).sorted().toArray())
+        assertThat(left.stream()
+                        .mapToLong(each -> each.message().getIndex())
+                        .sorted()
+                        .toArray())
                 .isEqualTo(LongStream.range(0, offered).toArray());
         assertThat(queue.bytes()).isZero();
         assertThat(queue.poll()).isNull();

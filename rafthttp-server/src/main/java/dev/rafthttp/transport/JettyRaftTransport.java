@@ -516,7 +516,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             long budget = receiveBudget != null ? receiveBudget.memory.maxBytes() : defaultBudget();
             int defaultMessage = Math.max(HeapLimits.OF_JVM.messageBytes(), requireNonNullElse(maxPostBytes, 0));
             int message = fit("message", maxMessageBytes, defaultMessage, budget / BUDGET_PER_MESSAGE);
-            int post = fit("post", maxPostBytes, Math.min(HeapLimits.OF_JVM.postBytes(), message), budget / BUDGET_PER_POST);
+            int post = fit(
+                    "post", maxPostBytes, Math.min(HeapLimits.OF_JVM.postBytes(), message), budget / BUDGET_PER_POST);
             check(post <= message, "the post limit is " + post + " bytes, above the message limit of " + message);
             return new HeapLimits(message, post, maxQueueBytes, budget);
         }

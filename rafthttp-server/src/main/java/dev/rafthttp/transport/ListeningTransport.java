@@ -29,9 +29,7 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     private final RaftHttpServer server;
 
     ListeningTransport(
-            TransportRuntime runtime,
-            List<InetSocketAddress> addresses,
-            Optional<SnapshotReceiver> snapshots) {
+            TransportRuntime runtime, List<InetSocketAddress> addresses, Optional<SnapshotReceiver> snapshots) {
         super(runtime);
         this.runtime = runtime;
         uploads = snapshots.map(receiver -> new Uploads(runtime.environment(), receiver));

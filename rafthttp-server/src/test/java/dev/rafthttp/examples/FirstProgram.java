@@ -29,7 +29,8 @@ public class FirstProgram {
                 .listen("127.0.0.1", 12380 + id)
                 .peer(new MemberId(peer), "http://127.0.0.1:" + (12380 + peer))
                 .build(envelope -> {
-                    System.out.println("member " + id + " received " + envelope.message().getType());
+                    System.out.println(
+                            "member " + id + " received " + envelope.message().getType());
                     received.countDown();
                     return RaftCallback.TAKEN;
                 });

@@ -318,7 +318,9 @@ class GroupsIT {
 
         // More than the limits of one group, for snapshots that wait and for small ones.
         List<CompletableFuture<Void>> sent = LongStream.rangeClosed(1, 70)
-                .mapToObj(group -> sender.sendSnapshot(snapshot(group), SnapshotSource.of(new ByteArrayInputStream(new byte[] {(byte) group}), 1))
+                .mapToObj(group -> sender.sendSnapshot(
+                                snapshot(group),
+                                SnapshotSource.of(new ByteArrayInputStream(new byte[] {(byte) group}), 1))
                         .toCompletableFuture())
                 .toList();
 
@@ -361,7 +363,8 @@ class GroupsIT {
 
         sendRound(0, 1, ofNoGroup);
         sender.send(new Envelope(new MemberId(0xc), 2, ofNoGroup));
-        CompletionStage<Void> upload = sender.sendSnapshot(snapshot(3), SnapshotSource.of(InputStream.nullInputStream(), 0));
+        CompletionStage<Void> upload =
+                sender.sendSnapshot(snapshot(3), SnapshotSource.of(InputStream.nullInputStream(), 0));
 
         assertThat(upload)
                 .failsWithin(LIMIT)

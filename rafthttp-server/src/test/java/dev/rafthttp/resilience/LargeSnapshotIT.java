@@ -35,7 +35,8 @@ class LargeSnapshotIT {
     void shouldSendAndReceiveOneGibibyteWhenTheHeapIsAnEighthOfThat(@TempDir Path directory) throws Exception {
         // Beside the heap the limit holds for what Jetty's pools have outside of it.
         List<String> limits = List.of("-Xmx128m", "-XX:MaxDirectMemorySize=32m");
-        String output = Jvm.main(limits, SmallHeap.class, List.of(directory.toString())).check();
+        String output =
+                Jvm.main(limits, SmallHeap.class, List.of(directory.toString())).check();
 
         assertThat(output)
                 .containsPattern("sent 1073741824 bytes of checksum ([0-9a-f]+), received 1073741824 of \\1\\R");

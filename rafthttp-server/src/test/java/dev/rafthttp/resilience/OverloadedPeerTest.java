@@ -22,7 +22,8 @@ class OverloadedPeerTest extends ProxyFixture {
 
     @Test
     void shouldKeepToStreamsWhenDialsTimeOutDuringAStall() {
-        proxy.beforeResponse = () -> await().atMost(LIMIT).until(() -> !warnings().isEmpty());
+        proxy.beforeResponse =
+                () -> await().atMost(LIMIT).until(() -> !warnings().isEmpty());
 
         connect(HttpProxy.Chunked.PASSED);
 

@@ -143,7 +143,9 @@ class PeerTlsIT {
             to.addPeer(new MemberId(1), from.urls());
             from.addPeer(new MemberId(2), to.urls());
 
-            from.sendSnapshot(Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 7)), SnapshotSource.of(snapshotData, 10 << 20))
+            from.sendSnapshot(
+                            Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 7)),
+                            SnapshotSource.of(snapshotData, 10 << 20))
                     .toCompletableFuture()
                     .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
 

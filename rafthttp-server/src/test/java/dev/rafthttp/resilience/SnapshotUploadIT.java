@@ -275,7 +275,10 @@ class SnapshotUploadIT {
         resetHeld();
         leader = startLeader();
 
-        assertArrived(leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(Files.newInputStream(file), -1)), FAILURE, FINISH);
+        assertArrived(
+                leader.sendSnapshot(Envelope.of(message(0)), SnapshotSource.of(Files.newInputStream(file), -1)),
+                FAILURE,
+                FINISH);
         assertResumed();
     }
 
@@ -353,10 +356,7 @@ class SnapshotUploadIT {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "1, which checksums require",
-        "2, 'checksums are required, so the snapshot must come as an upload'"
-    })
+    @CsvSource({"1, which checksums require", "2, 'checksums are required, so the snapshot must come as an upload'"})
     void shouldFailRatherThanSendWithoutChecksumsWhenAProxyBlocksUploads(long requiring, String error) {
         checksums.put(new MemberId(requiring), Checksums.ON);
         restartBothWithoutUploads();

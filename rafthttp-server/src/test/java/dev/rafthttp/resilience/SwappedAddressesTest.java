@@ -58,7 +58,9 @@ class SwappedAddressesTest {
         }
 
         assertThat(one.transport()
-                        .sendSnapshot(Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 1)), SnapshotSource.of(new ByteArrayInputStream(new byte[1000]), 1000))
+                        .sendSnapshot(
+                                Envelope.of(TestMember.message(MessageType.MsgSnap, 1, 2, 1)),
+                                SnapshotSource.of(new ByteArrayInputStream(new byte[1000]), 1000))
                         .toCompletableFuture())
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableOfType(ExecutionException.class)

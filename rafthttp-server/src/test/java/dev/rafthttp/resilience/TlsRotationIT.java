@@ -64,9 +64,7 @@ class TlsRotationIT {
         TestMember member = new TestMember(
                 id,
                 (lane, message) -> {},
-                config -> config.tls(tls)
-                        .streamTimeout(PATIENCE)
-                        .unreachableTimeout(PATIENCE));
+                config -> config.tls(tls).streamTimeout(PATIENCE).unreachableTimeout(PATIENCE));
         members.add(member);
         return member;
     }

@@ -215,8 +215,7 @@ class DiallingIT {
 
         assertRefused(builder -> builder.dialTls(mutual), "a plain listener cannot check one");
         assertRefused(builder -> builder.tls(trusting), "listening with TLS needs a certificate");
-        assertRefused(
-                builder -> builder.tls(mutual).dialTls(trusting), "dialTls is set together with tls");
+        assertRefused(builder -> builder.tls(mutual).dialTls(trusting), "dialTls is set together with tls");
         assertRefused(
                 builder -> builder.forwardProxy(URI.create("https://proxy:3128")),
                 "forward proxy \"https://proxy:3128\" is not of the form http://[user:password@]host:port");

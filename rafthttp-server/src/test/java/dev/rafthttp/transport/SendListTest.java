@@ -77,9 +77,8 @@ class SendListTest {
     /** Whether any is dropped depends on the socket, and on what other threads write. */
     @Test
     void shouldDeliverInOrderOrCountADropWhenAListIsLongerThanTheQueue() {
-        List<Message> batch = LongStream.rangeClosed(1, 3 * QUEUE)
-                .mapToObj(TestMessages::app)
-                .toList();
+        List<Message> batch =
+                LongStream.rangeClosed(1, 3 * QUEUE).mapToObj(TestMessages::app).toList();
 
         one.sendAll(batch.stream().map(Envelope::of).toList());
 

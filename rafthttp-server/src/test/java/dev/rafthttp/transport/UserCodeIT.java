@@ -259,8 +259,9 @@ class UserCodeIT {
             return;
         }
         long[] thread = {Thread.currentThread().getId()};
-        for (MonitorInfo lock :
-                ManagementFactory.getThreadMXBean().getThreadInfo(thread, true, false)[0].getLockedMonitors()) {
+        for (MonitorInfo lock : ManagementFactory.getThreadMXBean()
+                .getThreadInfo(thread, true, false)[0]
+                .getLockedMonitors()) {
             locksHeld.add(String.valueOf(lock.getLockedStackFrame()));
         }
         if (!armed.compareAndSet(true, false)) {

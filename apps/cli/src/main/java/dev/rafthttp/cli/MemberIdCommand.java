@@ -15,10 +15,7 @@ import picocli.CommandLine.Option;
         name = "member-id",
         description = "Print the member and cluster IDs that etcd derives from peer URLs. A member that joined later"
                 + " has another ID, which 'etcdctl member list' shows.",
-        exitCodeList = {
-            "0:Success",
-            Commands.EXIT_2
-        })
+        exitCodeList = {"0:Success", Commands.EXIT_2})
 @Examples("""
         rafthttp member-id --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390
         """)

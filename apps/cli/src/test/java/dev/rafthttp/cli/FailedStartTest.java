@@ -2,8 +2,8 @@ package dev.rafthttp.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.testkit.FreeUrls;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

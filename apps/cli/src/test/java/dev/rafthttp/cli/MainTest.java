@@ -132,7 +132,8 @@ class MainTest {
     }
 
     static Stream<String> commands() {
-        return Main.commands(System.out, System.err, new CountDownLatch(0)).stream().map(MainTest::name);
+        return Main.commands(System.out, System.err, new CountDownLatch(0)).stream()
+                .map(MainTest::name);
     }
 
     private static String name(Object command) {
@@ -148,7 +149,9 @@ class MainTest {
         assertThat(parts[0]).contains("Examples:", "rafthttp " + command);
         assertThat(parts[0].substring(parts[0].indexOf("Examples:")).split("\\s+", -1))
                 .filteredOn(word -> word.matches("--[a-z-]+"))
-                .allMatch(option -> Pattern.compile("(?m)^  " + option + "\\s").matcher(parts[1]).find());
+                .allMatch(option -> Pattern.compile("(?m)^  " + option + "\\s")
+                        .matcher(parts[1])
+                        .find());
         assertThat(parts[1]).contains("--config-file FILE", "Exit status:").doesNotContain("${", "%%", "%n");
     }
 
@@ -163,7 +166,8 @@ class MainTest {
         }
         List<String> printed = List.of(out.toString(StandardCharsets.UTF_8).split("\\s+", -1));
         assertThat(line.getCommandSpec().args())
-                .allSatisfy(each -> assertThat(printed).contains(Help.description(each).split(" ", -1)));
+                .allSatisfy(each ->
+                        assertThat(printed).contains(Help.description(each).split(" ", -1)));
     }
 
     @Test
@@ -178,7 +182,9 @@ class MainTest {
     void shouldListAllCommandsWhenNoneIsNamed() {
         assertThat(run("help")).isZero();
 
-        assertThat(outLines()).anyMatch(line -> line.startsWith("  sidecar ")).anyMatch(line -> line.startsWith("  insert "));
+        assertThat(outLines())
+                .anyMatch(line -> line.startsWith("  sidecar "))
+                .anyMatch(line -> line.startsWith("  insert "));
     }
 
     @Test
@@ -225,9 +231,8 @@ class MainTest {
         assertThat(run("member-id", "--config-file", config, "--initial-cluster", LAB))
                 .isEqualTo(2);
         assertThat(errLines())
-                .containsExactly(
-                        "rafthttp member-id: --config-file \"" + config
-                                + "\": line 2: initial-clutser is not an option of this command");
+                .containsExactly("rafthttp member-id: --config-file \"" + config
+                        + "\": line 2: initial-clutser is not an option of this command");
     }
 
     @Test
@@ -277,8 +282,7 @@ class MainTest {
         assertThat(run("member-id", "--name=a", "--initial-cluster=" + LAB, "--config-file", config))
                 .isEqualTo(2);
 
-        assertThat(errLines().get(0))
-                .startsWith("rafthttp member-id: --config-file \"" + config + "\": " + expected);
+        assertThat(errLines().get(0)).startsWith("rafthttp member-id: --config-file \"" + config + "\": " + expected);
     }
 
     @Test
@@ -320,8 +324,7 @@ class MainTest {
     void shouldSayWhatIsMissingWhenThereAreNoOptions() {
         assertThat(run("member-id")).isEqualTo(2);
         assertThat(errLines())
-                .containsExactly(
-                        "rafthttp member-id: --initial-cluster is missing: expected NAME=URL of every member");
+                .containsExactly("rafthttp member-id: --initial-cluster is missing: expected NAME=URL of every member");
     }
 
     @Test
@@ -360,8 +363,8 @@ class MainTest {
             }
         }
 
-        int status = Commands.run(
-                new String[] {"failing"}, environment, print(out), print(err), List.of(new Failing()));
+        int status =
+                Commands.run(new String[] {"failing"}, environment, print(out), print(err), List.of(new Failing()));
 
         assertThat(status).isOne();
         assertThat(errLines()).containsExactly("rafthttp failing: the API cannot be started: Too many open files");

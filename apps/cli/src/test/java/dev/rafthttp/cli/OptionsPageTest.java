@@ -83,8 +83,8 @@ class OptionsPageTest {
         if (!rows.isEmpty()) {
             text.append("\n| " + heading + " | Description |\n|---|---|\n").append(rows);
         }
-        shared.forEach((first, names) -> text.append(
-                "\nAs for [" + first + "](#" + first + "): " + String.join(", ", names) + ".\n"));
+        shared.forEach((first, names) ->
+                text.append("\nAs for [" + first + "](#" + first + "): " + String.join(", ", names) + ".\n"));
     }
 
     /** Help text as Markdown, with options and URLs as code. */

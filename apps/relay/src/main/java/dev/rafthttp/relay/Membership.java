@@ -244,8 +244,7 @@ final class Membership {
     private void put(RelayMember member, ChangesFile.Changes<RelayMember> changes) {
         int count = state.members.size();
         if (find(member.id()).isEmpty() && count >= ApiSettings.MAX_PEERS) {
-            throw RejectedRequestException.conflict(
-                    count + 1 + " members: expected at most " + ApiSettings.MAX_PEERS);
+            throw RejectedRequestException.conflict(count + 1 + " members: expected at most " + ApiSettings.MAX_PEERS);
         }
         named(member.name()).filter(other -> !other.equals(member.id())).ifPresent(other -> {
             throw new IllegalArgumentException(

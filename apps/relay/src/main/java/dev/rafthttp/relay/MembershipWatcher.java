@@ -199,8 +199,7 @@ final class MembershipWatcher implements AutoCloseable {
 
     private ListedMember entryOf(RelayMember member) {
         return listed.getOrDefault(
-                member.id(),
-                new ListedMember(member.id(), Optional.empty(), member.frontends(), false));
+                member.id(), new ListedMember(member.id(), Optional.empty(), member.frontends(), false));
     }
 
     private List<URI> targetsOf(String name, ListedMember member) {

@@ -97,7 +97,11 @@ public final class Relay implements Service {
 
     private Membership read(Map<MemberId, String> names) {
         try {
-            return new Membership(names, options, folders.take(Directories.STATE_DIR, options.storage().stateDir()), proxies);
+            return new Membership(
+                    names,
+                    options,
+                    folders.take(Directories.STATE_DIR, options.storage().stateDir()),
+                    proxies);
         } catch (CannotRunException e) {
             folders.close();
             proxies.close();

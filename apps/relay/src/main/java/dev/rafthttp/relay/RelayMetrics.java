@@ -40,10 +40,7 @@ final class RelayMetrics {
     }
 
     static List<Collector> of(
-            Membership membership,
-            Supplier<List<Unrouted>> unrouted,
-            Traffic traffic,
-            MemberProxies proxies) {
+            Membership membership, Supplier<List<Unrouted>> unrouted, Traffic traffic, MemberProxies proxies) {
         RelayMetrics metrics = new RelayMetrics(membership, traffic);
         return List.of(
                 metrics.types(

@@ -77,13 +77,13 @@ class ForwardedMessagesIT {
     void shouldLeaveByTheSendersProxyWhenTheRelayIsAlone() {
         Map<MemberId, URI> frontends = frontends();
         Relay alone = start(new Relay(new RelayOptions(
-                        Relays.alone(),
-                        members(frontends, targets),
-                        ApiSettings.plain(Relays.freeUrl()),
-                        Duration.ofSeconds(2),
-                        folder,
-                        TransportSettings.DEFAULT,
-                        Experiment.NONE)));
+                Relays.alone(),
+                members(frontends, targets),
+                ApiSettings.plain(Relays.freeUrl()),
+                Duration.ofSeconds(2),
+                folder,
+                TransportSettings.DEFAULT,
+                Experiment.NONE)));
         frontendsOfA = frontends;
         frontendsOfC = frontends;
 
@@ -107,14 +107,13 @@ class ForwardedMessagesIT {
         frontends.forEach((id, frontend) ->
                 members.add(Relays.member(id, frontend, id.equals(local) ? targets.get(id) : uplinks.get(id))));
         return start(new Relay(new RelayOptions(
-                        new Topology(
-                                Relays.CLUSTER, Optional.of(local), Optional.of(uplinks.get(local)), Optional.empty()),
-                        members,
-                        ApiSettings.plain(Relays.freeUrl()),
-                        Duration.ofSeconds(2),
-                        folder.resolve(local.toString()),
-                        TransportSettings.DEFAULT,
-                        Experiment.NONE)));
+                new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplinks.get(local)), Optional.empty()),
+                members,
+                ApiSettings.plain(Relays.freeUrl()),
+                Duration.ofSeconds(2),
+                folder.resolve(local.toString()),
+                TransportSettings.DEFAULT,
+                Experiment.NONE)));
     }
 
     private static List<RelayMember> members(Map<MemberId, URI> frontends, Map<MemberId, URI> nextHops) {

@@ -23,11 +23,10 @@ class ForwarderIT {
     private final ScriptedOrigin origin = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
     private final Relay relay = new Relay(Relays.options(
-                    Relays.forwarding(
-                            "GET:/one", "GET:/two", "GET:/slow", "GET:/again", "HEAD:/version", "POST:/other"),
-                    TransportSettings.DEFAULT,
-                    Experiment.NONE,
-                    Relays.member(Relays.A, frontend, origin.url())));
+            Relays.forwarding("GET:/one", "GET:/two", "GET:/slow", "GET:/again", "HEAD:/version", "POST:/other"),
+            TransportSettings.DEFAULT,
+            Experiment.NONE,
+            Relays.member(Relays.A, frontend, origin.url())));
 
     @BeforeEach
     void start() {
@@ -253,7 +252,8 @@ class ForwarderIT {
     @Test
     void shouldNotReachTheMemberWhenTheSenderBreaksWithinItsBody() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc").endOutput();
+            client.send("POST /other HTTP/1.1\nHost: a\nContent-Length: 10\n\nabc")
+                    .endOutput();
             assertThat(client.isHungUpOn()).isTrue();
         }
         try (RawConnection client = RawConnection.to(frontend)) {

@@ -40,8 +40,7 @@ class GoldenRelayIT {
     private final URI frontendOfReader = Relays.freeUrl();
     private final URI reader = Relays.freeUrl();
     private final Relay relay = new Relay(Relays.options(
-                    Relays.member(WRITER, frontendOfWriter, writer.url()),
-                    Relays.member(READER, frontendOfReader, reader)));
+            Relays.member(WRITER, frontendOfWriter, writer.url()), Relays.member(READER, frontendOfReader, reader)));
 
     /** The one that the writer has written; it stays open until the end of the test. */
     private volatile @Nullable RawConnection stream;

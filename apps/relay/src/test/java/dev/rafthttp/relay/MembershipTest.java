@@ -50,7 +50,8 @@ class MembershipTest {
             Optional.empty());
 
     private final Map<MemberId, String> names = new HashMap<>();
-    private final Membership membership = new Membership(names, options, options.storage().stateDir(), proxies);
+    private final Membership membership =
+            new Membership(names, options, options.storage().stateDir(), proxies);
 
     @AfterEach
     void close() {

@@ -36,7 +36,8 @@ class MessageChecksIT {
     private final URI frontendOfA = Relays.freeUrl();
     private final URI frontendOfB = Relays.freeUrl();
     private final List<String> tapped = new CopyOnWriteArrayList<>();
-    private final Relay relay = new Relay(Relays.options(
+    private final Relay relay = new Relay(
+            Relays.options(
                     TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofSeconds(30))),
                     Experiment.NONE.withFaults(),
                     Relays.member(Relays.A, frontendOfA, a.url()),

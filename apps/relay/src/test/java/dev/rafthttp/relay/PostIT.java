@@ -187,9 +187,7 @@ class PostIT extends RelayFixture {
     void shouldRespond400AsEtcdWhenTheBodyIsNoMessage() {
         try (RawConnection client = RawConnection.to(frontend)) {
             client.send(headers("Content-Length: 3")).send(new byte[] {0x0a, 0x7f, 0x01});
-            assertThat(client.headers())
-                    .startsWith("HTTP/1.1 400 ")
-                    .contains("X-Etcd-Cluster-ID: cafe\n");
+            assertThat(client.headers()).startsWith("HTTP/1.1 400 ").contains("X-Etcd-Cluster-ID: cafe\n");
             assertThat(client.text(33)).isEqualTo("error unmarshalling raft message\n");
         }
         assertThat(counts().undecodableSum()).isEqualTo(1);
@@ -279,8 +277,7 @@ class PostIT extends RelayFixture {
         URI other = Relays.freeUrl();
         RelayMember otherB = Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl());
         TransportSettings limits = TransportSettings.DEFAULT.with(builder -> builder.maxPostBytes(1 << 10));
-        try (Relay limited =
-                new Relay(Relays.options(limits, Relays.member(Relays.A, other, origin.url()), otherB))) {
+        try (Relay limited = new Relay(Relays.options(limits, Relays.member(Relays.A, other, origin.url()), otherB))) {
             limited.start();
             try (RawConnection above = RawConnection.to(other)) {
                 above.send(headers("Content-Length: 1025"));
@@ -435,7 +432,9 @@ class PostIT extends RelayFixture {
 
             try (RawConnection next = origin.accept()) {
                 assertThat(next.headers())
-                        .contains("X-Server-From: b\n", "X-PeerURLs: " + b.frontends().get(0) + "\n")
+                        .contains(
+                                "X-Server-From: b\n",
+                                "X-PeerURLs: " + b.frontends().get(0) + "\n")
                         .doesNotContain("evil", "v3.", "beef", "X-Server-From: c");
             }
         }

@@ -138,13 +138,13 @@ class RelayApiIT {
         URI socket = URI.create("unix:" + state.toAbsolutePath().resolve("api.sock"));
         RelayMember other = Relays.member(Relays.B, Relays.freeUrl(), target.url());
         try (Relay guarded = new Relay(new RelayOptions(
-                        Relays.alone(),
-                        List.of(other),
-                        new ApiSettings(socket, Optional.of(TokenFile.read(file)), Optional.empty()),
-                        Duration.ofSeconds(2),
-                        state.resolve("guarded"),
-                        TransportSettings.DEFAULT,
-                        Experiment.NONE))) {
+                Relays.alone(),
+                List.of(other),
+                new ApiSettings(socket, Optional.of(TokenFile.read(file)), Optional.empty()),
+                Duration.ofSeconds(2),
+                state.resolve("guarded"),
+                TransportSettings.DEFAULT,
+                Experiment.NONE))) {
             guarded.start();
 
             assertThat(overSocket(socket, "/v1/status", "")).startsWith("HTTP/1.1 401 ");

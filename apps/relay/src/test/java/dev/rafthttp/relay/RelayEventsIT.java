@@ -54,20 +54,17 @@ class RelayEventsIT {
     }
 
     private void startRelayOfBoth() {
-        relay = new Relay(
-                new RelayOptions(
-                        Relays.alone(),
-                        List.of(atTarget(Relays.A), atTarget(Relays.B)),
-                        ApiSettings.plain(api),
-                        Duration.ofSeconds(2),
-                        folder,
-                        TransportSettings.DEFAULT,
-                        Experiment.NONE));
+        relay = new Relay(new RelayOptions(
+                Relays.alone(),
+                List.of(atTarget(Relays.A), atTarget(Relays.B)),
+                ApiSettings.plain(api),
+                Duration.ofSeconds(2),
+                folder,
+                TransportSettings.DEFAULT,
+                Experiment.NONE));
         running.add(relay);
         relay.start();
     }
-
-    
 
     private RelayMember atTarget(MemberId id) {
         return Relays.member(id, frontends.get(id), targets.get(id));

@@ -33,15 +33,13 @@ class RelayLoopTest {
     void start() {
         URI itself = URI.create("http://localhost:" + frontend.getPort());
         relay = new Relay(new RelayOptions(
-                        Relays.alone(),
-                        List.of(
-                                Relays.member(Relays.A, frontend, itself),
-                                Relays.member(Relays.B, frontendOfB, memberB.url())),
-                        ApiSettings.plain(Relays.freeUrl()),
-                        Duration.ofSeconds(2),
-                        folder,
-                        TransportSettings.DEFAULT,
-                        Experiment.NONE));
+                Relays.alone(),
+                List.of(Relays.member(Relays.A, frontend, itself), Relays.member(Relays.B, frontendOfB, memberB.url())),
+                ApiSettings.plain(Relays.freeUrl()),
+                Duration.ofSeconds(2),
+                folder,
+                TransportSettings.DEFAULT,
+                Experiment.NONE));
         relay.start();
     }
 

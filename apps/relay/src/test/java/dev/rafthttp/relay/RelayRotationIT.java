@@ -188,11 +188,12 @@ class RelayRotationIT {
 
     private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox)
             throws IOException {
-        JettyRaftTransport transport =
-                JettyRaftTransport.builder(id, Relays.CLUSTER)
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
                 .tls(tls("member-" + id, NEVER))
-                .unreachableTimeout(LIMIT).listen("127.0.0.1", 0).build(inbox);
+                .unreachableTimeout(LIMIT)
+                .listen("127.0.0.1", 0)
+                .build(inbox);
         transport.addPeer(other, List.of(itsFrontend));
         transport.start();
         return transport;
@@ -201,12 +202,12 @@ class RelayRotationIT {
     private void relay(Optional<MemberId> local, Optional<URI> uplink, URI toA, URI toB) throws IOException {
         PeerTls tls = tls("relay-" + relays.size(), Duration.ofSeconds(1));
         Relay relay = new Relay(Relays.options(
-                        new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
-                        // No stream may end because the machine is busy.
-                        TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
-                        Experiment.NONE,
-                        Relays.member(Relays.A, frontendOfA, toA),
-                        Relays.member(Relays.B, frontendOfB, toB)));
+                new Topology(Relays.CLUSTER, local, uplink, Optional.of(tls)),
+                // No stream may end because the machine is busy.
+                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)),
+                Experiment.NONE,
+                Relays.member(Relays.A, frontendOfA, toA),
+                Relays.member(Relays.B, frontendOfB, toB)));
         relays.add(relay);
         relay.start();
     }

@@ -26,7 +26,9 @@ class RelaySafetyIT {
 
     private static RelayOptions options(Experiment experiment) {
         return Relays.options(
-                TransportSettings.DEFAULT, experiment, Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
+                TransportSettings.DEFAULT,
+                experiment,
+                Relays.member(Relays.A, Relays.freeUrl(), URI.create("http://127.0.0.1:9")));
     }
 
     private HttpResponse<String> ask(String method, RelayOptions options, String path)

@@ -65,8 +65,7 @@ class RelayStartTest {
 
     @Test
     void shouldNameTheFolderAndItsHolderWhenTwoRelaysShareIt() throws IOException {
-        try (Relay first =
-                new Relay(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state"))) {
+        try (Relay first = new Relay(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state"))) {
             first.start();
             Path state = folder.resolve("state");
 

@@ -76,20 +76,19 @@ class RelayTlsIT {
 
     private void startRelay(MemberBinding binding) {
         relay = new Relay(new RelayOptions(
-                        new Topology(
-                                Relays.CLUSTER,
-                                Optional.empty(),
-                                Optional.empty(),
-                                Optional.of(
-                                        ca.mutual(folder, "relay", "127.0.0.1").boundBy(binding))),
-                        List.of(
-                                Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
-                                Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
-                        ApiSettings.plain(node),
-                        Duration.ofSeconds(2),
-                        folder.resolve("state"),
-                        TransportSettings.DEFAULT,
-                        Experiment.NONE));
+                new Topology(
+                        Relays.CLUSTER,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(ca.mutual(folder, "relay", "127.0.0.1").boundBy(binding))),
+                List.of(
+                        Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
+                        Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
+                ApiSettings.plain(node),
+                Duration.ofSeconds(2),
+                folder.resolve("state"),
+                TransportSettings.DEFAULT,
+                Experiment.NONE));
         relay.start();
     }
 

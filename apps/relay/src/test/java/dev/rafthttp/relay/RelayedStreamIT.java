@@ -19,8 +19,7 @@ class RelayedStreamIT {
     private final ScriptedOrigin a = new ScriptedOrigin();
     private final URI frontend = Relays.freeUrl();
     private final Relay relay = new Relay(Relays.options(
-                    Relays.member(Relays.A, frontend, a.url()),
-                    Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
+            Relays.member(Relays.A, frontend, a.url()), Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
 
     @BeforeEach
     void start() {

@@ -21,11 +21,11 @@ class RequestTargetIT {
     private final RespondingOrigin origin = new RespondingOrigin();
     private final URI frontend = Relays.freeUrl();
     private final Relay relay = new Relay(Relays.options(
-                    Relays.forwarding("GET:/debug/*"),
-                    TransportSettings.DEFAULT,
-                    Experiment.NONE,
-                    Relays.member(Relays.A, frontend, origin.url()),
-                    Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
+            Relays.forwarding("GET:/debug/*"),
+            TransportSettings.DEFAULT,
+            Experiment.NONE,
+            Relays.member(Relays.A, frontend, origin.url()),
+            Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())));
 
     @BeforeEach
     void start() {

@@ -46,15 +46,15 @@ class StreamLoopIT {
 
     private Relay relay(String name, URI frontend, URI target) {
         Relay relay = new Relay(new RelayOptions(
-                        Relays.alone(),
-                        List.of(
-                                Relays.member(Relays.A, frontend, target),
-                                Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())),
-                        ApiSettings.plain(Relays.freeUrl()),
-                        Duration.ofSeconds(2),
-                        folder.resolve(name),
-                        TransportSettings.DEFAULT,
-                        Experiment.NONE));
+                Relays.alone(),
+                List.of(
+                        Relays.member(Relays.A, frontend, target),
+                        Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl())),
+                ApiSettings.plain(Relays.freeUrl()),
+                Duration.ofSeconds(2),
+                folder.resolve(name),
+                TransportSettings.DEFAULT,
+                Experiment.NONE));
         relay.start();
         return relay;
     }

@@ -145,10 +145,11 @@ class UplinkEncodingIT {
     }
 
     private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
-        JettyRaftTransport transport = keep(
-                JettyRaftTransport.builder(id, Relays.CLUSTER)
+        JettyRaftTransport transport = keep(JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
-                .unreachableTimeout(LIMIT).listen("127.0.0.1", 0).build(inbox));
+                .unreachableTimeout(LIMIT)
+                .listen("127.0.0.1", 0)
+                .build(inbox));
         transport.addPeer(other, List.of(itsFrontend));
         transport.start();
         return transport;
@@ -157,7 +158,9 @@ class UplinkEncodingIT {
     private RelayOptions relay(MemberId local, URI uplink, URI toA, URI toB, PeerEncoding encoding) {
         RelayOptions options = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(local), Optional.of(uplink), Optional.empty()),
-                TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(LIMIT)).withEncoding(encoding),
+                TransportSettings.DEFAULT
+                        .with(builder -> builder.unreachableTimeout(LIMIT))
+                        .withEncoding(encoding),
                 Experiment.NONE,
                 Relays.member(A, frontendOfA, toA),
                 Relays.member(B, frontendOfB, toB));

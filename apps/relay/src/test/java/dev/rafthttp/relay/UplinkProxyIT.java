@@ -84,10 +84,11 @@ class UplinkProxyIT {
     }
 
     private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox) {
-        JettyRaftTransport transport =
-                JettyRaftTransport.builder(id, Relays.CLUSTER)
+        JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
-                .unreachableTimeout(LIMIT).listen("127.0.0.1", 0).build(inbox);
+                .unreachableTimeout(LIMIT)
+                .listen("127.0.0.1", 0)
+                .build(inbox);
         running.add(0, transport);
         transport.addPeer(other, List.of(itsFrontend));
         transport.start();

@@ -56,7 +56,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Member b posts a snapshot to member a as etcd does, and it crosses the uplink between their relays as a resumable upload. */
 class UploadIT {
-    private static final TransportSettings LIMITS = TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));
+    private static final TransportSettings LIMITS =
+            TransportSettings.DEFAULT.with(builder -> builder.unreachableTimeout(Duration.ofMinutes(1)));
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
             .setFrom(B.value())
@@ -211,7 +212,8 @@ class UploadIT {
 
     @Test
     void shouldCompressThePartsAndPostTheSameBytesWhenBothRelaysHaveCompression() {
-        TransportSettings zstd = LIMITS.withEncoding(new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
+        TransportSettings zstd =
+                LIMITS.withEncoding(new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
         byte[] body = BODY.clone();
         Arrays.fill(body, 1024, body.length, (byte) 'x');
         RelayOptions sender = beside(B, Relays.freeUrl(), zstd, uplinkOfA);
@@ -308,8 +310,7 @@ class UploadIT {
     @Test
     void shouldShowNeitherTapNorMemberAnUploadWhenAFieldHasTheWrongWireType() {
         Relay receiver = start(besideA);
-        JettyRaftTransport evil =
-                LIMITS.builder(B, Relays.CLUSTER).build(new RecordingCallback());
+        JettyRaftTransport evil = LIMITS.builder(B, Relays.CLUSTER).build(new RecordingCallback());
         running.add(0, evil);
         evil.addPeer(A, List.of(uplinkOfA), Dialect.PUSH);
         evil.start();
@@ -319,7 +320,8 @@ class UploadIT {
                         .build())
                 .build();
 
-        assertThat(evil.sendSnapshot(Envelope.of(termAsBytes), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1)))
+        assertThat(evil.sendSnapshot(
+                        Envelope.of(termAsBytes), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1)))
                 .failsWithin(Duration.ofMinutes(1))
                 .withThrowableThat()
                 .withMessageContaining("wrong wire type");

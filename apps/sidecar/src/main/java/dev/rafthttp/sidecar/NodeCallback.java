@@ -98,7 +98,6 @@ public final class NodeCallback implements RaftCallback {
                     }
                 };
             }
-
         };
     }
 }

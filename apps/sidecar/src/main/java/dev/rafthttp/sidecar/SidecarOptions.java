@@ -42,12 +42,7 @@ public record SidecarOptions(
      * @param version the etcd version that this member announces
      */
     public record Cluster(
-            ClusterId id,
-            Self self,
-            List<NodePeer> peers,
-            MemberNames names,
-            Dialect dialect,
-            ServerVersion version) {}
+            ClusterId id, Self self, List<NodePeer> peers, MemberNames names, Dialect dialect, ServerVersion version) {}
 
     /**
      * This member.

@@ -111,8 +111,9 @@ class ApiDocumentTest extends SidecarFixture {
         HttpResponse<InputStream> httpResponse = http.send(request.build(), BodyHandlers.ofInputStream());
         running.add(0, httpResponse.body());
         String at = operation + " → " + httpResponse.statusCode();
-        JsonNode responses = document.at("/paths/"
-                + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/" + method.replace("head", "get") + "/responses");
+        JsonNode responses = document.at(
+                "/paths/" + operation.substring(operation.indexOf(' ') + 1).replace("/", "~1") + "/"
+                        + method.replace("head", "get") + "/responses");
         int status = httpResponse.statusCode();
         if (COMMON_STATUSES.contains(status) && !responses.has(String.valueOf(status))) {
             responses = mapper.createObjectNode().set(String.valueOf(status), responses.get("default"));
@@ -374,8 +375,7 @@ class ApiDocumentTest extends SidecarFixture {
             }
         }
 
-        assertThat(open)
-                .containsExactly("get /", "get /healthz", "get /readyz");
+        assertThat(open).containsExactly("get /", "get /healthz", "get /readyz");
         for (String operation : open) {
             String[] parts = operation.split(" ");
             assertThat(document.at("/paths/" + parts[1].replace("/", "~1") + "/" + parts[0] + "/security"))

@@ -132,9 +132,9 @@ class SidecarTlsIT extends SidecarFixture {
         // Trusts the CA, so that it is the sidecar that refuses.
         PeerTls untrusted = new TestCa("other").mutual(folder, "untrusted", "127.0.0.1");
         SSLContext context = TlsContexts.load(PeerTls.mutual(
-                        untrusted.certFile(),
-                        untrusted.keyFile(),
-                        filesA.trustedCaFile().orElseThrow()));
+                untrusted.certFile(),
+                untrusted.keyFile(),
+                filesA.trustedCaFile().orElseThrow()));
         HttpRequest request =
                 HttpRequest.newBuilder(secureA.resolve("/raft/probing")).build();
 
@@ -148,8 +148,7 @@ class SidecarTlsIT extends SidecarFixture {
     @Test
     void shouldTellHowManyRequestsCameInTheNameOfAPeerWithoutItsCertificate() throws Exception {
         startA();
-        SSLContext other =
-                TlsContexts.load(ca.mutual(folder, "other", "192.0.2.9"));
+        SSLContext other = TlsContexts.load(ca.mutual(folder, "other", "192.0.2.9"));
         HttpRequest request = HttpRequest.newBuilder(secureA.resolve("/raft"))
                 .header("X-Server-From", "b")
                 .header("X-Etcd-Cluster-ID", "cafe")
@@ -216,8 +215,8 @@ class SidecarTlsIT extends SidecarFixture {
     }
 
     private X509Certificate shownByA() throws Exception {
-        try (SSLSocket socket = (SSLSocket)
-                TlsContexts.load(filesA).getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
+        try (SSLSocket socket =
+                (SSLSocket) TlsContexts.load(filesA).getSocketFactory().createSocket("127.0.0.1", secureA.getPort())) {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }
     }

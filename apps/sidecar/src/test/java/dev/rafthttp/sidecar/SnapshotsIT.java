@@ -470,7 +470,8 @@ class SnapshotsIT extends SidecarFixture {
     }
 
     private Path fileOfB(FileSnapshotStore store, long index) {
-        return folder.resolve("snapshots-b").resolve(store.path(new Key(0, 1, index)).getFileName());
+        return folder.resolve("snapshots-b")
+                .resolve(store.path(new Key(0, 1, index)).getFileName());
     }
 
     @Test

@@ -69,7 +69,8 @@ public final class SidecarClient implements AutoCloseable {
         };
         requests = List.of(
                 new LongRequest("events of " + http, events, refused),
-                new LongRequest("messages from " + http, new SidecarReader(sidecar, builder.callback, groupThread), refused),
+                new LongRequest(
+                        "messages from " + http, new SidecarReader(sidecar, builder.callback, groupThread), refused),
                 new LongRequest("messages to " + http, sender, refused));
     }
 

@@ -79,7 +79,8 @@ final class SidecarReader implements LongRequest.Attempt, NodeFrameDecoder.Sink 
     }
 
     private static void failed(MemberId peer, long group, MessageType type, Throwable failure) {
-        LOG.warn("Raft failed to take {} of group {} from member {}", type, Long.toUnsignedString(group), peer, failure);
+        LOG.warn(
+                "Raft failed to take {} of group {} from member {}", type, Long.toUnsignedString(group), peer, failure);
     }
 
     private final class GroupHandler implements GroupDispatcher.Handler {

@@ -116,12 +116,7 @@ final class GroupChecker {
             Term term = terms.of(seen.term());
             term.commits(metadata.getIndex());
             log.shows(new SharedLog.Shown(
-                    term,
-                    seen,
-                    metadata.getIndex(),
-                    metadata.getTerm(),
-                    EntryChecksum.UNKNOWN,
-                    SharedLog.UNKNOWN));
+                    term, seen, metadata.getIndex(), metadata.getTerm(), EntryChecksum.UNKNOWN, SharedLog.UNKNOWN));
         }
     }
 }

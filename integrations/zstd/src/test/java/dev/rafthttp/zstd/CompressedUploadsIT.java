@@ -139,7 +139,8 @@ class CompressedUploadsIT {
 
     private Encoding deliver(byte[] data) throws IOException {
         assertThat(send(new ByteArrayInputStream(data))).succeedsWithin(PATIENCE);
-        assertThat(Arrays.mismatch(Files.readAllBytes(store.path(new Key(0, 1, 7))), data)).isEqualTo(-1);
+        assertThat(Arrays.mismatch(Files.readAllBytes(store.path(new Key(0, 1, 7))), data))
+                .isEqualTo(-1);
         return encoding();
     }
 

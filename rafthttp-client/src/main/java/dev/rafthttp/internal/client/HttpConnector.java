@@ -44,9 +44,12 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
 
     @Override
     public void tryStream(URI url, Consumer<Passage> result) {
-        long timeoutNanos =
-                peer.stats().detector().closeNanos(environment.config().timers().streamTimeout().toNanos());
-        new StreamTrial(environment, http, headers, peer, url, timeoutNanos).run().thenAccept(result);
+        long timeoutNanos = peer.stats()
+                .detector()
+                .closeNanos(environment.config().timers().streamTimeout().toNanos());
+        new StreamTrial(environment, http, headers, peer, url, timeoutNanos)
+                .run()
+                .thenAccept(result);
     }
 
     @Override
@@ -62,8 +65,13 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
                 .path(Protocol.PROBING_PATH)
                 .headers(headers)
                 .timeout(
-                        peer.stats().detector()
-                                .dialNanos(environment.config().timers().dialTimeout().toNanos()),
+                        peer.stats()
+                                .detector()
+                                .dialNanos(environment
+                                        .config()
+                                        .timers()
+                                        .dialTimeout()
+                                        .toNanos()),
                         TimeUnit.NANOSECONDS)
                 .onResponseContent((response, content) -> refusal.add(content))
                 .send(result -> outcome.accept(

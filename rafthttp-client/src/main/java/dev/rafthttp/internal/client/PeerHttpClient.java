@@ -76,7 +76,8 @@ final class PeerHttpClient {
         config.forwardProxy().ifPresent(url -> ForwardProxy.use(http, url));
         http.setUserAgentField(null);
         http.setHttpCookieStore(new HttpCookieStore.Empty());
-        http.setSocketAddressResolver(new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
+        http.setSocketAddressResolver(
+                new PeerAddresses(executor, scheduler, config.timers().dialTimeout()));
     }
 
     HttpClient jetty() {

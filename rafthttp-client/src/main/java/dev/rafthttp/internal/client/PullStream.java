@@ -156,7 +156,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 receiver.close(closed);
                 return;
             }
-            peer.stats().streamLine(type)
+            peer.stats()
+                    .streamLine(type)
                     .ifPresent(
                             end -> LOG.info("peer {} at {} sends its {} stream{}", peer.id(), url, type.label(), end));
             receiver.begin();
@@ -294,7 +295,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
         Throwable end = cause == null ? endOf(result) : cause;
         boolean isBroken = end instanceof CorruptFrameException || end instanceof FrameTooLargeException;
-        peer.stats().streamLine(type)
+        peer.stats()
+                .streamLine(type)
                 .ifPresent(more -> LOG.atLevel(isBroken ? Level.WARN : Level.INFO)
                         .log(
                                 "lost the {} stream from peer {} at {}: {}{}",

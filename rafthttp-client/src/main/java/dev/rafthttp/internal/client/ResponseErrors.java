@@ -62,9 +62,8 @@ final class ResponseErrors {
             case INCOMPATIBLE_VERSION ->
                 new IncompatibleVersionException(who + " does not work with this member's version");
             case OTHER_CLUSTER ->
-                new ClusterMismatchException(
-                        who + " belongs to another cluster, "
-                                + LogText.shortened(headers.get(Protocol.CLUSTER_ID), SHOWN_CHARACTERS));
+                new ClusterMismatchException(who + " belongs to another cluster, "
+                        + LogText.shortened(headers.get(Protocol.CLUSTER_ID), SHOWN_CHARACTERS));
             case OTHER_MEMBER -> new ClusterMismatchException(who + " is another member than the one that was dialled");
             case OTHER_DIALECT ->
                 new IncompatibleVersionException(

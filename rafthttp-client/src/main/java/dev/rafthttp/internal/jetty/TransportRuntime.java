@@ -168,7 +168,8 @@ public final class TransportRuntime implements AutoCloseable {
      * @throws IllegalStateException if it has none
      */
     public void checkExecutor() {
-        if (config.executor().isPresent() && !executor.hasFreeThread(config.timers().streamTimeout())) {
+        if (config.executor().isPresent()
+                && !executor.hasFreeThread(config.timers().streamTimeout())) {
             throw new IllegalStateException(
                     "the executor of member " + config.memberId() + " has started no task within "
                             + config.timers().streamTimeout().toMillis()

@@ -128,7 +128,8 @@ class ForeignServerTest extends DialFixture {
         start(config(), peer.url());
 
         manager.send(snapshot(1));
-        CompletionStage<Void> sent = manager.sendSnapshot(Envelope.of(snapshot(2)), SnapshotSource.of(new ByteArrayInputStream(new byte[10]), 10));
+        CompletionStage<Void> sent = manager.sendSnapshot(
+                Envelope.of(snapshot(2)), SnapshotSource.of(new ByteArrayInputStream(new byte[10]), 10));
 
         assertThat(sent)
                 .failsWithin(Duration.ofSeconds(30))
@@ -176,7 +177,8 @@ class ForeignServerTest extends DialFixture {
             if (request.equals(POST)) {
                 manager.send(snapshot(1));
             } else if (request.equals(SNAPSHOT)) {
-                manager.sendSnapshot(Envelope.of(snapshot(1)), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1))
+                manager.sendSnapshot(
+                                Envelope.of(snapshot(1)), SnapshotSource.of(new ByteArrayInputStream(new byte[1]), 1))
                         .exceptionally(refused -> null)
                         .toCompletableFuture()
                         .join();

@@ -104,8 +104,10 @@ class HttpPosterIT {
         });
         start(config(), peer.url());
 
-        manager.sendAll(
-                IntStream.range(0, 4 + 64 + 10).mapToObj(Transports::heartbeat).map(Envelope::of).toList());
+        manager.sendAll(IntStream.range(0, 4 + 64 + 10)
+                .mapToObj(Transports::heartbeat)
+                .map(Envelope::of)
+                .toList());
 
         await().until(() -> inFlight.get() == 4);
         assertThat(lane(manager, Lane.PIPELINE).queuedMessages()).isEqualTo(64);

@@ -48,7 +48,8 @@ class PeerHttpClientTest {
         try (TransportRuntime runtime = Transports.runtime(config)) {
             HttpClient http = new PeerHttpClient(runtime).jetty();
 
-            assertThat(Duration.ofMillis(http.getIdleTimeout())).isGreaterThan(config.timers().probeInterval());
+            assertThat(Duration.ofMillis(http.getIdleTimeout()))
+                    .isGreaterThan(config.timers().probeInterval());
         }
     }
 }

@@ -168,7 +168,10 @@ class PushStreamTest {
         peer.awaitStream(Lane.MESSAGE);
         awaitAttached();
 
-        manager.sendAll(LongStream.range(0, 20).mapToObj(Transports::heartbeat).map(Envelope::of).toList());
+        manager.sendAll(LongStream.range(0, 20)
+                .mapToObj(Transports::heartbeat)
+                .map(Envelope::of)
+                .toList());
 
         await().until(() -> lane(manager, Lane.MESSAGE).delivered() == 20);
         await().until(() -> lane(manager, Lane.MESSAGE).roundTripP50Nanos() > 0);
@@ -182,7 +185,10 @@ class PushStreamTest {
         ScriptedStream messages = peer.awaitStream(Lane.MESSAGE);
         messages.beSilent();
         awaitAttached();
-        manager.sendAll(LongStream.range(0, 10).mapToObj(Transports::heartbeat).map(Envelope::of).toList());
+        manager.sendAll(LongStream.range(0, 10)
+                .mapToObj(Transports::heartbeat)
+                .map(Envelope::of)
+                .toList());
         await().until(() -> messages.messages().size() == 10);
 
         messages.respond(new byte[5]);

@@ -245,8 +245,7 @@ class SnapshotSenderIT {
         manager.addPeer(new MemberId(message.getTo()), List.of(peer.url()));
         manager.start();
 
-        expectTaken(send(
-                message, new ByteArrayInputStream(golden, end, golden.length - end), golden.length - end));
+        expectTaken(send(message, new ByteArrayInputStream(golden, end, golden.length - end), golden.length - end));
 
         assertThat(bodies).singleElement().satisfies(body -> {
             assertThat(body.bytes()).isEqualTo(golden);
@@ -330,8 +329,7 @@ class SnapshotSenderIT {
             respondEarly(read, response);
             TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-            assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
-                    .isInstanceOf(type);
+            assertThat(failureOf(send(snapshot(1), snapshotData, -1))).isInstanceOf(type);
 
             assertThat(snapshotData.isClosed()).isTrue();
         }
@@ -357,8 +355,7 @@ class SnapshotSenderIT {
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
-                .isInstanceOf(PeerUnreachableException.class);
+        assertThat(failureOf(send(snapshot(1), snapshotData, -1))).isInstanceOf(PeerUnreachableException.class);
 
         assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
@@ -387,8 +384,7 @@ class SnapshotSenderIT {
         manager = Transports.started(config(), reports, NOWHERE);
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(send(snapshot(1), snapshotData, -1)))
-                .isInstanceOf(PeerUnreachableException.class);
+        assertThat(failureOf(send(snapshot(1), snapshotData, -1))).isInstanceOf(PeerUnreachableException.class);
 
         assertThat(snapshotData.isClosed()).isTrue();
         expectReported(SnapshotStatus.FAILURE);
@@ -454,8 +450,7 @@ class SnapshotSenderIT {
         });
         start(pullConfig().snapshotTimeout(Duration.ofMillis(500)));
 
-        assertThat(failureOf(send(snapshot(1), TestSnapshotData.of(7), 7)))
-                .hasMessageContaining("TimeoutException");
+        assertThat(failureOf(send(snapshot(1), TestSnapshotData.of(7), 7))).hasMessageContaining("TimeoutException");
 
         await().until(() -> !bodies.isEmpty());
         assertThat(bodies).allMatch(ChunkedBody::isWhole).hasSize(1);
@@ -586,8 +581,7 @@ class SnapshotSenderIT {
         start(config());
         TestSnapshotData snapshotData = TestSnapshotData.endless();
 
-        assertThat(failureOf(
-                        send(snapshot(1).toBuilder().setTo(0xee).build(), snapshotData, -1)))
+        assertThat(failureOf(send(snapshot(1).toBuilder().setTo(0xee).build(), snapshotData, -1)))
                 .hasMessage("member ee is not a peer");
 
         assertThat(snapshotData.isClosed()).isTrue();
@@ -604,8 +598,7 @@ class SnapshotSenderIT {
                 .hasMessage("no snapshot is sent to peer b2 before the transport is started, or after it is closed");
         await().until(() -> reports.snapshots().size() == 1);
         manager.close();
-        assertThat(failureOf(send(snapshot(1), late, -1)))
-                .hasMessage("peer b2 has been removed or closed");
+        assertThat(failureOf(send(snapshot(1), late, -1))).hasMessage("peer b2 has been removed or closed");
 
         assertThat(early.isClosed()).isTrue();
         assertThat(late.isClosed()).isTrue();

@@ -72,7 +72,8 @@ public final class AckWriter {
 
         this.flowingNanos = config.timers().ackInterval().toNanos() - Peer.tickNanos(config);
         // On a quiet stream the response to the link heartbeat comes first, and this timer only stands in for it.
-        long margin = extensions.isQuiet() ? config.timers().ackIdleInterval().toNanos() / 5 * 2 : -Peer.tickNanos(config);
+        long margin =
+                extensions.isQuiet() ? config.timers().ackIdleInterval().toNanos() / 5 * 2 : -Peer.tickNanos(config);
         this.idleNanos = extensions.idleNanos(receiver.type(), config.timers().ackIdleInterval()) + margin;
         this.flowingMessages = extensions.isQuiet() && receiver.type() == StreamType.MESSAGE ? QUIET_MESSAGES : 1;
         this.mailbox = mailbox;
@@ -130,9 +131,7 @@ public final class AckWriter {
     }
 
     private boolean isDue() {
-        return timerDue
-                || receiver.linkHeartbeats() != ackedHeartbeats
-                || (complete != null && hasNews());
+        return timerDue || receiver.linkHeartbeats() != ackedHeartbeats || (complete != null && hasNews());
     }
 
     private boolean hasNews() {

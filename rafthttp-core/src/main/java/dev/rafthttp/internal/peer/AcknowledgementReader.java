@@ -17,7 +17,8 @@ public final class AcknowledgementReader {
     public AcknowledgementReader(Extensions extensions, Consumer<Acknowledgement> acknowledged) {
         this.extensions = extensions;
         this.acknowledged = acknowledged;
-        this.headerBytes = (extensions.hasFullAcks() ? 3 : 1) * Long.BYTES + (extensions.hasGroups() ? Integer.BYTES : 0);
+        this.headerBytes =
+                (extensions.hasFullAcks() ? 3 : 1) * Long.BYTES + (extensions.hasGroups() ? Integer.BYTES : 0);
         this.partial = ByteBuffer.allocate(headerBytes);
     }
 

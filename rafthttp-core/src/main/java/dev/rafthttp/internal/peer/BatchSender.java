@@ -310,7 +310,8 @@ public final class BatchSender implements DialledStream, StreamSink {
             listener.refused(
                     cause instanceof RaftTransportException ours
                             ? ours
-                            : new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + Failures.brief(cause), cause));
+                            : new PeerUnreachableException(
+                                    "peer " + peer.id() + " was not dialled: " + Failures.brief(cause), cause));
             return;
         }
         stream.close(cause);

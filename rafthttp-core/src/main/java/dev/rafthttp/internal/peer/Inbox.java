@@ -50,8 +50,8 @@ final class Inbox {
         this.stats = stats;
         this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
         this.backlogFull = backlogFull;
-        FairQueue backlog =
-                new FairQueue(config.capacities().queueMessages(), config.limits().queueBytes(), environment.scheduler()::nanoTime);
+        FairQueue backlog = new FairQueue(
+                config.capacities().queueMessages(), config.limits().queueBytes(), environment.scheduler()::nanoTime);
         this.dispatcher = new GroupDispatcher(backlog, environment.executor(), new Backlogged());
     }
 

@@ -146,9 +146,13 @@ public final class OutboundStream {
         this.sink = sink;
         this.encoder = encoder;
         this.acknowledged = acknowledged;
-        this.timeoutNanos = (acknowledged ? config.timers().streamTimeout() : config.timers().readTimeout()).toNanos();
-        this.heartbeatNanos =
-                acknowledged ? config.timers().linkHeartbeatInterval().toNanos() : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
+        this.timeoutNanos = (acknowledged
+                        ? config.timers().streamTimeout()
+                        : config.timers().readTimeout())
+                .toNanos();
+        this.heartbeatNanos = acknowledged
+                ? config.timers().linkHeartbeatInterval().toNanos()
+                : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
         this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos));
         // Under backpressure no link heartbeat is read, and only the reader's timer acknowledges.
         Duration ackIdle = config.timers().ackIdleInterval();

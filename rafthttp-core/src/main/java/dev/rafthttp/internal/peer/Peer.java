@@ -167,7 +167,9 @@ public final class Peer {
         this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, stats);
         this.duplicates = new DuplicateMemberDetector(environment.scheduler(), this::hasStream, this::isAlive);
         for (StreamType type : StreamType.values()) {
-            inbound.put(type, new InboundLane(type, stats, () -> environment.coupler().whenReadable(id, type)));
+            inbound.put(
+                    type,
+                    new InboundLane(type, stats, () -> environment.coupler().whenReadable(id, type)));
         }
     }
 
@@ -182,8 +184,10 @@ public final class Peer {
     /** The period of a peer's one timer. It decides how late a link heartbeat, an acknowledgement or the end of a silent stream is. */
     static long tickNanos(TransportConfig config) {
         long shortest = Math.min(
-                config.timers().linkHeartbeatInterval().toNanos(), config.timers().readTimeout().toNanos());
-        return Math.min(shortest / TICKS_PER_INTERVAL, config.timers().ackInterval().toNanos());
+                config.timers().linkHeartbeatInterval().toNanos(),
+                config.timers().readTimeout().toNanos());
+        return Math.min(
+                shortest / TICKS_PER_INTERVAL, config.timers().ackInterval().toNanos());
     }
 
     /** Begins to keep the peer's streams alive, and to close silent ones. To be called once. */
@@ -210,7 +214,8 @@ public final class Peer {
         long inboundSilence = Math.min(
                 inbound(StreamType.MSGAPP).silenceNanos(now),
                 inbound(StreamType.MESSAGE).silenceNanos(now));
-        boolean isHeard = inboundSilence < environment.config().timers().readTimeout().toNanos();
+        boolean isHeard =
+                inboundSilence < environment.config().timers().readTimeout().toNanos();
         message.tick(now, mayCut, isHeard);
         mailbox.execute(() -> {
             watch(dialect == Dialect.PUSH ? outboundSilence(now) : inboundSilence, mayCut);
@@ -248,7 +253,8 @@ public final class Peer {
         // In etcd's dialect one late link heartbeat is enough for a report. The status waits for the second.
         long inactive = dialect == Dialect.PUSH
                 ? report
-                : Math.min(2 * report, environment.config().timers().readTimeout().toNanos() / 10 * 9);
+                : Math.min(
+                        2 * report, environment.config().timers().readTimeout().toNanos() / 10 * 9);
         if (mayReport && suspicion == Suspicion.REPORTED && silenceNanos >= inactive) {
             suspicion = Suspicion.INACTIVE;
             stats.unresponsive(silenceNanos);
@@ -365,7 +371,9 @@ public final class Peer {
 
     private int maxBytes(Lane lane) {
         TransportConfig config = environment.config();
-        return lane == Lane.PIPELINE ? config.limits().postBytes() : config.limits().messageBytes();
+        return lane == Lane.PIPELINE
+                ? config.limits().postBytes()
+                : config.limits().messageBytes();
     }
 
     /** Queues a message on a lane. Returns why it was not queued, or null if it was. */
@@ -444,9 +452,8 @@ public final class Peer {
         AbstractFrameDecoder ordinary = type == StreamType.MSGAPP
                 ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits, received)
                 : new MessageDecoder(limits, received);
-        FrameDecoder frames = extensions.hasGroups()
-                ? new GroupDecoder(ordinary, id, ownLimits.groupSlots())
-                : ordinary;
+        FrameDecoder frames =
+                extensions.hasGroups() ? new GroupDecoder(ordinary, id, ownLimits.groupSlots()) : ordinary;
         return extensions.hasBlocks()
                 ? new BlockDecoder(
                         frames,
@@ -469,8 +476,8 @@ public final class Peer {
      * that this member writes, nothing is known.
      */
     private boolean isAlive(StreamType type, Direction direction) {
-        long silence =
-                ALIVE_HEARTBEATS * environment.config().timers().linkHeartbeatInterval().toNanos();
+        long silence = ALIVE_HEARTBEATS
+                * environment.config().timers().linkHeartbeatInterval().toNanos();
         StreamReceiver open = inbound(type).open();
         return direction == Direction.INBOUND
                 && open != null
@@ -565,7 +572,8 @@ public final class Peer {
      */
     public BatchReceiver acceptBatches(StreamType type, String id, DialNumber dial, Extensions extensions) {
         BatchReceiver receiver = new BatchReceiver(
-                environment, stream -> accept(type, stream, environment.config().timers().streamTimeout(), dial, extensions));
+                environment,
+                stream -> accept(type, stream, environment.config().timers().streamTimeout(), dial, extensions));
         batches.values().removeIf(BatchReceiver::isClosed);
         batches.put(type + id, receiver);
         return receiver;

@@ -41,9 +41,10 @@ final class Pipeline {
     private boolean closed;
 
     Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerStats stats) {
-        this.queue = new SendQueue(config.capacities().pipelineQueue(), config.limits().queueBytes(), true, clock, evicted -> {
-            throw new AssertionError("groups have no pipeline");
-        });
+        this.queue = new SendQueue(
+                config.capacities().pipelineQueue(), config.limits().queueBytes(), true, clock, evicted -> {
+                    throw new AssertionError("groups have no pipeline");
+                });
         this.maxInFlight = config.capacities().pipelineInFlight();
         this.poster = poster;
         this.urls = urls;

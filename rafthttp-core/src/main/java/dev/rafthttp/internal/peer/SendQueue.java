@@ -210,9 +210,7 @@ final class SendQueue {
     }
 
     private void admit(Queue<Waiting> from, List<CompletableFuture<Void>> added) {
-        for (Waiting next = from.peek();
-                next != null && offer(next.envelope, next.bytes);
-                next = from.peek()) {
+        for (Waiting next = from.peek(); next != null && offer(next.envelope, next.bytes); next = from.peek()) {
             from.remove();
             added.add(next.queued);
         }

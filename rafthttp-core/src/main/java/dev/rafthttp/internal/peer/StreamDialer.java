@@ -136,10 +136,14 @@ final class StreamDialer {
         // WIRE: in etcd's dialect the pause is the same each time. Jitter takes up to half.
         long pull = config.timers().redial().pull().multipliedBy(2).toNanos();
         this.backoff = peer.dialect() == Dialect.PUSH
-                ? new Backoff(config.timers().redial().min().toNanos(), config.timers().redial().max().toNanos(), environment.random())
+                ? new Backoff(
+                        config.timers().redial().min().toNanos(),
+                        config.timers().redial().max().toNanos(),
+                        environment.random())
                 : new Backoff(pull, pull, environment.random());
         this.nextTrialNanos = environment.scheduler().nanoTime();
-        this.proxiedAge = new ProxiedStreamAge(config.timers().proxiedStreamAge().toNanos());
+        this.proxiedAge =
+                new ProxiedStreamAge(config.timers().proxiedStreamAge().toNanos());
         this.notRenewedLog = new LogLimiter(environment.scheduler()::nanoTime);
     }
 
@@ -219,7 +223,9 @@ final class StreamDialer {
                 DialledStream dialled =
                         isBatched ? connector.newBatches(type, url, this) : connector.newStream(type, url, this, turn);
                 stream = dialled;
-                long limit = peer.stats().detector().dialNanos(config.timers().dialTimeout().toNanos() * patience);
+                long limit = peer.stats()
+                        .detector()
+                        .dialNanos(config.timers().dialTimeout().toNanos() * patience);
                 deadline = after(limit, () -> dialled.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(limit)));
                 dialled.open();
             } catch (RuntimeException | Error e) {
@@ -478,12 +484,13 @@ final class StreamDialer {
         String refusal = cause.getMessage();
         String news = url + " " + MILLIS.matcher(refusal).replaceAll("");
         if (loggedRefusals.size() < MAX_LOGGED_REFUSALS && loggedRefusals.add(news)) {
-            LOG.atLevel(environment.outageLevel()).log(
-                    "no {} stream to peer {}: {}; {}",
-                    type.label(),
-                    peer.id(),
-                    refusal,
-                    cause.isPermanent() ? "dialling again after a pause" : "dialling again");
+            LOG.atLevel(environment.outageLevel())
+                    .log(
+                            "no {} stream to peer {}: {}; {}",
+                            type.label(),
+                            peer.id(),
+                            refusal,
+                            cause.isPermanent() ? "dialling again after a pause" : "dialling again");
         }
     }
 

@@ -76,12 +76,7 @@ final class StreamWriter {
     private int writesInARow;
 
     /** @param dialled whether this member dials the lane's streams. If false, the peer does */
-    StreamWriter(
-            StreamType type,
-            boolean dialled,
-            PeerEnvironment environment,
-            Mailbox mailbox,
-            PeerStats stats) {
+    StreamWriter(StreamType type, boolean dialled, PeerEnvironment environment, Mailbox mailbox, PeerStats stats) {
         this.type = type;
         this.lane = type.lane();
         this.config = environment.config();

@@ -124,7 +124,8 @@ public enum Refusal {
 
     /** The refusal of a path that a peer port does not serve. */
     public static Refusal ofUnknownPath(String path) {
-        boolean isOfApi = path.startsWith("/v1/") || Set.of("/", "/healthz", "/readyz", "/metrics").contains(path);
+        boolean isOfApi = path.startsWith("/v1/")
+                || Set.of("/", "/healthz", "/readyz", "/metrics").contains(path);
         return isOfApi ? NOT_THE_API : NOT_FOUND;
     }
 

@@ -362,7 +362,8 @@ final class InboundUpload {
     private Message parse(ByteString encoded, MemoryBudget.Charge charge) throws SnapshotRejectedException {
         Message message;
         try {
-            message = SnapshotMessages.parse(encoded, environment.config().limits().postBytes(), charge);
+            message = SnapshotMessages.parse(
+                    encoded, environment.config().limits().postBytes(), charge);
         } catch (IOException | FrameTooLargeException e) {
             throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }

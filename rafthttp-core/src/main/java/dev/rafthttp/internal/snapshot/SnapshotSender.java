@@ -132,7 +132,8 @@ public final class SnapshotSender {
         @Override
         public void start() {
             if (peer.dialect() == Dialect.PUSH) {
-                run(() -> new SnapshotUpload(environment, peer, share, client, message, data, delivery, this::fallBack));
+                run(() ->
+                        new SnapshotUpload(environment, peer, share, client, message, data, delivery, this::fallBack));
             } else if (group() == Envelope.NO_GROUP) {
                 post();
             } else {

@@ -154,8 +154,8 @@ final class SnapshotUpload implements SnapshotTransfer {
         this.fallback = fallback;
         // The buffer has the parts in flight, and the next one.
         int parts = UploadRequest.MAX_PARTS + 1;
-        int maxPartBytes =
-                UploadRequest.partBytes(pacing.bufferBytes(environment.received().maxBytes()) / parts);
+        int maxPartBytes = UploadRequest.partBytes(
+                pacing.bufferBytes(environment.received().maxBytes()) / parts);
         owner = new LimitedExecutor(environment.executor(), 1);
         buffer = new UploadBuffer(message, data.size(), parts * maxPartBytes);
         window = new UploadWindow(maxPartBytes);
@@ -524,8 +524,10 @@ final class SnapshotUpload implements SnapshotTransfer {
         long now = scheduler.nanoTime();
         long timeout = environment.config().timers().snapshotTimeout().toNanos();
         long silence = patience
-                * peer.stats().detector()
-                        .closeNanos(environment.config().timers().streamTimeout().toNanos());
+                * peer.stats()
+                        .detector()
+                        .closeNanos(
+                                environment.config().timers().streamTimeout().toNanos());
         if (now - workNanos > timeout || (now - progressNanos) / PENDING_TIMEOUTS > timeout) {
             fail(error(
                     "has made no progress for " + TimeUnit.NANOSECONDS.toMillis(now - progressNanos) + " ms, at byte "

@@ -46,8 +46,8 @@ final class StagingDirectory {
 
     private static final String PREFIX = "upload-";
     private static final String TEMPORARY_SUFFIX = ".tmp";
-    private static final Pattern PARTIAL = Pattern.compile(
-            PREFIX + "(\\p{XDigit}{16})-(\\p{XDigit}{16})-\\p{XDigit}{16}-(\\p{XDigit}{16})\\.part");
+    private static final Pattern PARTIAL =
+            Pattern.compile(PREFIX + "(\\p{XDigit}{16})-(\\p{XDigit}{16})-\\p{XDigit}{16}-(\\p{XDigit}{16})\\.part");
 
     private final SnapshotReceiver receiver;
 

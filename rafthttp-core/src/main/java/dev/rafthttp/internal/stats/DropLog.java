@@ -63,14 +63,15 @@ final class DropLog {
     private void unreachable(Lane lane, long group, Message m, DropReason reason) {
         unreachable.incrementAndGet();
         if (!told.get() && outageLog.acquire() >= 0 && told.compareAndSet(false, true)) {
-            LOG.atLevel(outageLevel).log(
-                    "dropped {} of {} bytes to peer {} ({} lane): {}; others are only counted until the peer can be"
-                            + " reached again",
-                    LogText.typeIn(group, m.getType()),
-                    m.getSerializedSize(),
-                    peer,
-                    lane.label(),
-                    reason.label());
+            LOG.atLevel(outageLevel)
+                    .log(
+                            "dropped {} of {} bytes to peer {} ({} lane): {}; others are only counted until the peer can be"
+                                    + " reached again",
+                            LogText.typeIn(group, m.getType()),
+                            m.getSerializedSize(),
+                            peer,
+                            lane.label(),
+                            reason.label());
         }
     }
 

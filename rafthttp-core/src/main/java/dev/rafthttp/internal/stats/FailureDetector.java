@@ -49,7 +49,9 @@ public final class FailureDetector {
         // read timeout.
         long adjusted = dialect == Dialect.PUSH
                 ? Math.min(
-                        Math.max(floor, 2 * config.timers().linkHeartbeatInterval().toNanos()),
+                        Math.max(
+                                floor,
+                                2 * config.timers().linkHeartbeatInterval().toNanos()),
                         config.timers().streamTimeout().toNanos())
                 : Math.max(floor, config.timers().readTimeout().toNanos() / 100 * 38);
         return adjusted + Math.min(MAX_MARGIN_NANOS, 3 * lowest);

@@ -95,8 +95,9 @@ public class PeerStats {
         this.listeners = transport.forPeer(peer);
         this.reports = reports;
         this.clock = scheduler;
-        this.lanes =
-                Stream.of(Lane.values()).map(lane -> new LaneCounters(scheduler)).toArray(LaneCounters[]::new);
+        this.lanes = Stream.of(Lane.values())
+                .map(lane -> new LaneCounters(scheduler))
+                .toArray(LaneCounters[]::new);
         this.activity = new Activity(scheduler, active -> listeners.tell(each -> each.active(active)));
         this.outage =
                 new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
@@ -207,14 +208,15 @@ public class PeerStats {
         activity.detached();
         if (!closed) {
             streamLine(type)
-                    .ifPresent(end -> LOG.atLevel(outageLevel).log(
-                            "lost the {} stream to peer {} at {}: {}; {}{}",
-                            type.label(),
-                            peer,
-                            place(),
-                            cause.getMessage(),
-                            dialect == Dialect.PUSH ? "dialling again" : "waiting until the peer dials",
-                            end));
+                    .ifPresent(end -> LOG.atLevel(outageLevel)
+                            .log(
+                                    "lost the {} stream to peer {} at {}: {}; {}{}",
+                                    type.label(),
+                                    peer,
+                                    place(),
+                                    cause.getMessage(),
+                                    dialect == Dialect.PUSH ? "dialling again" : "waiting until the peer dials",
+                                    end));
             outage.lost();
         }
         listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
@@ -457,11 +459,12 @@ public class PeerStats {
     public void unresponsive(long silenceNanos) {
         activity.unresponsive();
         streamLine(StreamType.MESSAGE)
-                .ifPresent(end -> LOG.atLevel(outageLevel).log(
-                        "peer {} has been silent for {} ms, although its streams are open{}",
-                        peer,
-                        silenceNanos / 1_000_000,
-                        end));
+                .ifPresent(end -> LOG.atLevel(outageLevel)
+                        .log(
+                                "peer {} has been silent for {} ms, although its streams are open{}",
+                                peer,
+                                silenceNanos / 1_000_000,
+                                end));
     }
 
     /** A peer that was {@link #silent} has been heard again. */

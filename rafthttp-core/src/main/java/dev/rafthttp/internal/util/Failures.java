@@ -38,7 +38,8 @@ public final class Failures {
                 String message = LogText.oneLine(String.valueOf(each.getMessage()));
                 return each instanceof RaftTransportException
                         ? message
-                        : each.getClass().getSimpleName() + ": " + ELAPSED.matcher(message).replaceAll("");
+                        : each.getClass().getSimpleName() + ": "
+                                + ELAPSED.matcher(message).replaceAll("");
             }
             if (each instanceof EOFException || each instanceof ClosedChannelException) {
                 fallback = "the connection was closed";

@@ -76,7 +76,11 @@ class AcknowledgementReaderTest {
         AcknowledgementReader groups = new AcknowledgementReader(
                 new Extensions(true, false, true, Optional.empty(), Optional.empty()), acks::add);
 
-        groups.read(ByteBuffer.allocate(44).putLong(0, 5).putInt(24, 2).putLong(28, 7).putLong(36, -1));
+        groups.read(ByteBuffer.allocate(44)
+                .putLong(0, 5)
+                .putInt(24, 2)
+                .putLong(28, 7)
+                .putLong(36, -1));
         groups.read(ByteBuffer.allocate(28).putLong(0, 6));
 
         assertThat(acks).containsExactly(new Acknowledgement(5, 0, 0, List.of(7L, -1L)), new Acknowledgement(6, 0, 0));

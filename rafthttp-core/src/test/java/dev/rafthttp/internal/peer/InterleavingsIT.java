@@ -146,7 +146,9 @@ class InterleavingsIT {
                             () -> drain(queue, taken));
             drain(queue, taken);
 
-            require(taken.size() == 3 && taken.get(1).message().getCommit() == 2, "a message still waits, or was overtaken");
+            require(
+                    taken.size() == 3 && taken.get(1).message().getCommit() == 2,
+                    "a message still waits, or was overtaken");
         });
     }
 }

@@ -52,9 +52,7 @@ public final class WriterBench {
 
     /** @param statsOf make the stats */
     public WriterBench(
-            UnaryOperator<TestConfig> changes,
-            boolean dialled,
-            Function<PeerFixture, RecordingStats> statsOf) {
+            UnaryOperator<TestConfig> changes, boolean dialled, Function<PeerFixture, RecordingStats> statsOf) {
         stats = statsOf.apply(fixture);
         events = stats.events;
         drops = stats.drops;

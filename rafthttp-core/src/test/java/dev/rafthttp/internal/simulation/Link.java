@@ -201,12 +201,15 @@ final class Link implements PeerListener {
         for (Lane lane : Lane.values()) {
             LaneStatus status = Objects.requireNonNull(lanes.get(lane));
             accounted += status.queuedMessages() + status.sent();
-            int maxMessages = lane == Lane.PIPELINE ? owner.config.capacities().pipelineQueue() : owner.config.capacities().queueMessages();
+            int maxMessages = lane == Lane.PIPELINE
+                    ? owner.config.capacities().pipelineQueue()
+                    : owner.config.capacities().queueMessages();
             require(
                     hasGroups
                             ? status.queuedBytes() <= 2 * owner.config.limits().queueBytes()
                             : status.queuedMessages() <= maxMessages
-                                    && status.queuedBytes() <= owner.config.limits().queueBytes(),
+                                    && status.queuedBytes()
+                                            <= owner.config.limits().queueBytes(),
                     "a queue is above its bounds");
             require(
                     status.delivered() + status.inDoubt() <= status.sent(),
@@ -255,7 +258,9 @@ final class Link implements PeerListener {
         if (peer.dialect() == Dialect.PUSH) {
             require(sent == settled, "sent is not delivered + refused + in doubt");
             require(
-                    unexplained <= inDoubt + checker.droppedFromBacklog(owner.id, to).get(),
+                    unexplained
+                            <= inDoubt
+                                    + checker.droppedFromBacklog(owner.id, to).get(),
                     "a message is lost that is neither dropped nor in doubt");
         }
     }

@@ -239,7 +239,8 @@ final class Network {
         tokens(picked).forEach(checker::saw);
         Peer atWriter = writer.peer(reader.id);
         if (atWriter != null) {
-            atWriter.limitsAnnounced(Objects.requireNonNull(reader.peer(writer.id)).ownLimits());
+            atWriter.limitsAnnounced(
+                    Objects.requireNonNull(reader.peer(writer.id)).ownLimits());
         }
         return picked;
     }
@@ -365,7 +366,8 @@ final class Network {
                     far.resume();
                 }
             };
-            StreamReceiver receiver = sender.accept(type, connection, far.owner.config.timers().streamTimeout(), dial, agreed);
+            StreamReceiver receiver =
+                    sender.accept(type, connection, far.owner.config.timers().streamTimeout(), dial, agreed);
             AckWriter acks = receiver.acknowledgeTo(far::write, far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
@@ -548,7 +550,8 @@ final class Network {
                 return;
             }
             try {
-                StreamReceiver receiver = peer.accept(type, near(), client.config.timers().readTimeout());
+                StreamReceiver receiver =
+                        peer.accept(type, near(), client.config.timers().readTimeout());
                 receive(near(), receiver, () -> close(new EOFException("the peer ended the stream")));
                 receiver.begin();
                 opened(receiver::close);

@@ -117,19 +117,18 @@ final class Snapshots {
         SnapshotSource source = isSeekable
                 ? Disk.unchecked(() -> SnapshotSource.of(channel))
                 : SnapshotSource.of(Channels.newInputStream(channel), hasSize ? content.data.size() : -1);
-        link.sendSnapshot(content.message, source)
-                .whenComplete((done, failure) -> {
-                    underWay--;
-                    require(!channel.isOpen(), content, "has ended, and its data is open");
-                    SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
-                    unreported.merge(new Report(link.owner, link.to, status), 1, Integer::sum);
-                    if (failure == null) {
-                        require(++content.finished <= content.arrived, content, "has finished, but not arrived");
-                        checker.saw(isSeekable ? "snapshot: seekable" : "snapshot: stream");
-                    } else {
-                        failed.accept(String.valueOf(failure.getMessage()));
-                    }
-                });
+        link.sendSnapshot(content.message, source).whenComplete((done, failure) -> {
+            underWay--;
+            require(!channel.isOpen(), content, "has ended, and its data is open");
+            SnapshotStatus status = failure == null ? SnapshotStatus.FINISH : SnapshotStatus.FAILURE;
+            unreported.merge(new Report(link.owner, link.to, status), 1, Integer::sum);
+            if (failure == null) {
+                require(++content.finished <= content.arrived, content, "has finished, but not arrived");
+                checker.saw(isSeekable ? "snapshot: seekable" : "snapshot: stream");
+            } else {
+                failed.accept(String.valueOf(failure.getMessage()));
+            }
+        });
     }
 
     void reported(Member from, MemberId to, SnapshotStatus status) {

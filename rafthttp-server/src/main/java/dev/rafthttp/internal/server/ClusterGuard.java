@@ -439,16 +439,17 @@ final class ClusterGuard {
         LogLimiter limiter = logs.get(refusal);
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
-            LOG.atLevel(refused.isOfNextHop() ? environment.outageLevel() : Level.WARN).log(
-                    "refused {} {} from member {} at {} with {} \"{}\": {}; {} more since the last such line",
-                    request.getMethod(),
-                    request.getRequestURI(),
-                    quoted(request.getHeader(Protocol.SERVER_FROM)),
-                    request.getRemoteAddr(),
-                    refused.status(),
-                    refused.body(),
-                    refused.getMessage(),
-                    suppressed);
+            LOG.atLevel(refused.isOfNextHop() ? environment.outageLevel() : Level.WARN)
+                    .log(
+                            "refused {} {} from member {} at {} with {} \"{}\": {}; {} more since the last such line",
+                            request.getMethod(),
+                            request.getRequestURI(),
+                            quoted(request.getHeader(Protocol.SERVER_FROM)),
+                            request.getRemoteAddr(),
+                            refused.status(),
+                            refused.body(),
+                            refused.getMessage(),
+                            suppressed);
         }
         refused.respond(exchange, then);
     }

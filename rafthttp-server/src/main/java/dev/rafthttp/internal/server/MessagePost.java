@@ -122,7 +122,8 @@ final class MessagePost implements ContentReader.Sink {
                     taken();
                 } else if (environment.coupler().forwarder().isPresent()) {
                     charge.close();
-                    RefusedException.ofForwardedPost(failure).ifPresentOrElse(this::refuse, () -> Exchanges.abort(exchange));
+                    RefusedException.ofForwardedPost(failure)
+                            .ifPresentOrElse(this::refuse, () -> Exchanges.abort(exchange));
                 } else {
                     refuse(refusal(message, Failures.cause(failure)));
                 }

@@ -29,7 +29,9 @@ final class PipelineServlet extends HttpServlet {
     protected void service(HttpServletRequest request, HttpServletResponse response) throws IOException {
         try {
             Optional<Peer> sender = guard.checkPost(request, response);
-            BodyBuffer.checkLength(request.getContentLengthLong(), environment.config().limits().postBytes());
+            BodyBuffer.checkLength(
+                    request.getContentLengthLong(),
+                    environment.config().limits().postBytes());
             MessagePost post = new MessagePost(
                     environment,
                     guard,

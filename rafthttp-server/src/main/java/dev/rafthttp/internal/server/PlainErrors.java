@@ -17,7 +17,8 @@ public final class PlainErrors implements Request.Handler {
         String text = status + " " + HttpStatus.getMessage(status) + "\n";
         // Jetty's default servlet gives 405 to a POST, where Go's server gives 404 to every method.
         if (status == HttpStatus.NOT_FOUND_404 || status == HttpStatus.METHOD_NOT_ALLOWED_405) {
-            Refusal unknown = Refusal.ofUnknownPath(String.valueOf(request.getHttpURI().getPath()));
+            Refusal unknown =
+                    Refusal.ofUnknownPath(String.valueOf(request.getHttpURI().getPath()));
             response.setStatus(unknown.status());
             text = unknown.words() + "\n";
         }

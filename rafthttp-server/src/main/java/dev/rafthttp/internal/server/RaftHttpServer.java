@@ -151,8 +151,9 @@ public final class RaftHttpServer implements AutoCloseable {
     }
 
     private static Duration idleTimeout(TransportConfig config) {
-        long streamMillis =
-                Math.max(config.timers().streamTimeout().toMillis(), config.timers().readTimeout().toMillis());
+        long streamMillis = Math.max(
+                config.timers().streamTimeout().toMillis(),
+                config.timers().readTimeout().toMillis());
         return Duration.ofMillis(Math.max(IDLE_MILLIS, IDLE_STREAM_TIMEOUTS * streamMillis));
     }
 

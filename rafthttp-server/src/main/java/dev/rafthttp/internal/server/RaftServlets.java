@@ -36,10 +36,7 @@ public final class RaftServlets {
      * @param tls the files by which the certificates of clients are checked; empty if there is no TLS
      */
     public RaftServlets(
-            PeerEnvironment environment,
-            PeerRegistry registry,
-            Optional<Uploads> uploads,
-            Optional<TlsReloader> tls) {
+            PeerEnvironment environment, PeerRegistry registry, Optional<Uploads> uploads, Optional<TlsReloader> tls) {
         this.guard = new ClusterGuard(environment, registry, ClientTrust.of(environment.config(), tls));
         this.pipeline = new PipelineServlet(environment, guard);
         this.streams = new StreamServlet(environment, guard);

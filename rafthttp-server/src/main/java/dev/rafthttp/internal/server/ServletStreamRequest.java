@@ -168,7 +168,8 @@ final class ServletStreamRequest implements StreamRequest {
     }
 
     private void log(String line) {
-        peer.stats().streamLine(type)
+        peer.stats()
+                .streamLine(type)
                 .ifPresent(end -> LOG.info(line, peer.id(), connection.getRemoteSocketAddress(), type.label(), end));
     }
 

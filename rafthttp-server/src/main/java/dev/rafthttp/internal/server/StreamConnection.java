@@ -114,7 +114,8 @@ final class StreamConnection implements InboundStream {
     private void log(Throwable cause) {
         boolean isError = cause instanceof Error;
         boolean isBroken = isError || cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException;
-        peer.stats().streamLine(type)
+        peer.stats()
+                .streamLine(type)
                 .ifPresent(end -> LOG.atLevel(isBroken ? Level.WARN : Level.INFO)
                         .setCause(isError ? cause : null)
                         .log(

@@ -59,8 +59,8 @@ final class UploadServlet extends HttpServlet {
     protected void service(HttpServletRequest request, HttpServletResponse response) {
         response.setHeader(Protocol.CLUSTER_ID, environment.config().clusterId().toString());
         try {
-            Uploads uploads = configured.orElseThrow(() -> new RefusedException(
-                    Refusal.NOT_FOUND, "this member has no snapshot receiver"));
+            Uploads uploads = configured.orElseThrow(
+                    () -> new RefusedException(Refusal.NOT_FOUND, "this member has no snapshot receiver"));
             String id = Objects.requireNonNullElse(request.getPathInfo(), "/").substring(1);
             checkMethod(request.getMethod(), id.isEmpty() ? List.of("POST") : List.of("PATCH", "DELETE"), response);
             guard.checkCluster(request);

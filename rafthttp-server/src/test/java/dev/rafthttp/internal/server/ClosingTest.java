@@ -110,8 +110,7 @@ class ClosingTest {
     }
 
     private static JettyRaftTransport.Builder builder(Duration closeTimeout) {
-        return JettyRaftTransport.builder(LOCAL, new ClusterId(0xcafe))
-                .closeTimeout(closeTimeout);
+        return JettyRaftTransport.builder(LOCAL, new ClusterId(0xcafe)).closeTimeout(closeTimeout);
     }
 
     private static Message.Builder message(MessageType type) {
@@ -131,9 +130,8 @@ class ClosingTest {
 
     @Test
     void shouldCloseWithinItsTimeAndReportEverySnapshotOnceWhenEveryThreadIsHeld() throws Exception {
-        JettyRaftTransport transport = builder(Duration.ofSeconds(1))
-                .listen("127.0.0.1", 0)
-                .build(new StubbornRaft());
+        JettyRaftTransport transport =
+                builder(Duration.ofSeconds(1)).listen("127.0.0.1", 0).build(new StubbornRaft());
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         transport.start();
         URI url = transport.urls().get(0);
@@ -229,9 +227,8 @@ class ClosingTest {
     @Test
     void shouldWriteTheResponsesOfPostsBeforeItClosesTheirConnections() throws Exception {
         FullRaft raft = new FullRaft();
-        JettyRaftTransport transport = builder(Duration.ofSeconds(30))
-                .listen("127.0.0.1", 0)
-                .build(raft);
+        JettyRaftTransport transport =
+                builder(Duration.ofSeconds(30)).listen("127.0.0.1", 0).build(raft);
         transport.start();
         transport.addPeer(PEER, List.of(FreeUrls.next()));
         URI url = transport.urls().get(0);

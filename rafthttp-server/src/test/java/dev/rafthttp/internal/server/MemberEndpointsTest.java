@@ -105,7 +105,8 @@ class MemberEndpointsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"GET, /", "GET, /v1/status", "POST, /v1/messages", "PUT, /v1/peers/2", "GET, /healthz", "GET, /metrics"})
+    @CsvSource({"GET, /", "GET, /v1/status", "POST, /v1/messages", "PUT, /v1/peers/2", "GET, /healthz", "GET, /metrics"
+    })
     void shouldPointToTheApiWhenAClientMistakesThePeerPortForIt(String method, String path) throws Exception {
         try (ScriptedPeer client = new ScriptedPeer(member.url())) {
             client.send(new Request(method, path).bytes());

@@ -53,7 +53,8 @@ class MountedIT {
 
     private final LogLines log = LogLines.of(JettyRaftTransport.class);
     private final RecordingCallback raft = new RecordingCallback();
-    private final JettyRaftTransport.Builder config = JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe));
+    private final JettyRaftTransport.Builder config =
+            JettyRaftTransport.builder(ReceivingMember.ID, new ClusterId(0xcafe));
     private final Server jetty = new Server();
     private final HTTP2Client client = new HTTP2Client();
     private JettyRaftTransport transport;

@@ -59,8 +59,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     final Queue<Lane> corrupted = new ConcurrentLinkedQueue<>();
     final Queue<String> snapshotOutcomes = new ConcurrentLinkedQueue<>();
     /** How many exchanges an error has ended. */
-
     final Map<MemberId, String> introduced = new ConcurrentHashMap<>();
+
     final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
     final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
     final Backpressure backpressure = new Backpressure(processed::add);
@@ -106,7 +106,6 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
                         snapshotOutcomes.add((succeeded ? "received " : "failed ") + bytes);
                     }
                 }
-
             };
         }
     }
@@ -121,11 +120,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
 
     /** One whose peers speak that dialect, which are then watched as a transport watches its own. */
     ReceivingMember(
-            MemberId id,
-            MemberId peer,
-            Dialect dialect,
-            StreamCoupler coupler,
-            UnaryOperator<TestConfig> configured) {
+            MemberId id, MemberId peer, Dialect dialect, StreamCoupler coupler, UnaryOperator<TestConfig> configured) {
         this.dialect = dialect;
         // No stream may end because a test got no processor for a second.
         TransportConfig config = configured
@@ -141,7 +136,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     static ReceivingMember acceptingUnknownTypes(boolean accepts) {
-        return new ReceivingMember(ID, PEER, Dialect.PUSH, StreamCoupler.NONE, builder -> builder.unknownTypes(accepts));
+        return new ReceivingMember(
+                ID, PEER, Dialect.PUSH, StreamCoupler.NONE, builder -> builder.unknownTypes(accepts));
     }
 
     RaftServlets servlets() {

@@ -125,8 +125,8 @@ class CommandsIT {
     void shouldRunEachCodecBenchmarkUnderJmh(@TempDir Path directory) {
         Path results = directory.resolve("results.csv");
 
-        int status = run(("jmh -- -foe true -f 0 -wi 0 -i 1 -r 10ms -p entries=1 -p size=128 -rff " + results)
-                .split(" "));
+        int status =
+                run(("jmh -- -foe true -f 0 -wi 0 -i 1 -r 10ms -p entries=1 -p size=128 -rff " + results).split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
         assertThat(results).content().contains(".encode", ".decode", ".rebuild");

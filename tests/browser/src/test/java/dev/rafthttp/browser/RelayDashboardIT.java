@@ -176,14 +176,11 @@ class RelayDashboardIT {
         assertThat(visible("#headline")).hasText("All 3 members are connected");
         assertThat(page.locator("#raft")).isHidden();
 
-        repeatUntil(
-                "#elections",
-                "member-a started it",
-                () -> {
-                    send(Relays.A, Relays.B, MessageType.MsgVote, 7, 0);
-                    send(Relays.A, Relays.C, MessageType.MsgVote, 7, 0);
-                    send(Relays.B, Relays.A, MessageType.MsgVoteResp, 7, 0);
-                });
+        repeatUntil("#elections", "member-a started it", () -> {
+            send(Relays.A, Relays.B, MessageType.MsgVote, 7, 0);
+            send(Relays.A, Relays.C, MessageType.MsgVote, 7, 0);
+            send(Relays.B, Relays.A, MessageType.MsgVoteResp, 7, 0);
+        });
         Runnable lagging = () -> {
             send(Relays.A, Relays.B, MessageType.MsgApp, 7, 1_500);
             send(Relays.A, Relays.C, MessageType.MsgApp, 7, 1_500);
@@ -223,7 +220,10 @@ class RelayDashboardIT {
         members.get(D).close();
         Runnable campaign =
                 () -> List.of(Relays.B, Relays.C, D).forEach(to -> send(Relays.A, to, MessageType.MsgVote, 9, 0));
-        repeatUntil("#verdict", "(?s)No leader for .*No quorum.*member-c is unreachable.*member-d is unreachable", campaign);
+        repeatUntil(
+                "#verdict",
+                "(?s)No leader for .*No quorum.*member-c is unreachable.*member-d is unreachable",
+                campaign);
         repeatUntil("#numbers", "[1-9][0-9,]* dropped", campaign);
 
         for (String lost : List.of("member-c", "member-d")) {

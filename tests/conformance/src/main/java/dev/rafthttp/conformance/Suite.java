@@ -44,7 +44,8 @@ final class Suite {
         if (selected.isEmpty()) {
             throw new IllegalArgumentException("no case ID begins with " + cases);
         }
-        Suite suite = new Suite(new Subject(new Fixture(command), dialect, directory, timeoutFactor), timeoutFactor > 1);
+        Suite suite =
+                new Suite(new Subject(new Fixture(command), dialect, directory, timeoutFactor), timeoutFactor > 1);
         return selected.stream()
                 .map(each -> dynamicTest(each.id(), () -> suite.run(each)))
                 .onClose(suite::stop);

@@ -49,7 +49,8 @@ class SuiteIT {
 
     @Test
     void shouldShowTheOutputWhenTheImplementationDoesNotStart() {
-        assertThatThrownBy(() -> start("no-port", "")).hasMessageContainingAll("did not start", "NumberFormatException");
+        assertThatThrownBy(() -> start("no-port", ""))
+                .hasMessageContainingAll("did not start", "NumberFormatException");
     }
 
     @Test

@@ -52,7 +52,8 @@ class InsertionIT {
 
                 for (EtcdMember member : cluster.members()) {
                     await().atMost(Duration.ofMinutes(2))
-                            .untilAsserted(() -> assertThat(status(member).stdout()).contains("no member is unreachable"));
+                            .untilAsserted(
+                                    () -> assertThat(status(member).stdout()).contains("no member is unreachable"));
                 }
                 load.awaitMore(200, ClusterScenarios.PATIENCE);
             }

@@ -238,7 +238,8 @@ final class Pair implements AutoCloseable {
         Future<?> filling = clock.scheduleWithFixedDelay(
                 () -> leader.sendAll(Stream.generate(() -> app(SMALL))
                         .limit(PEAK_WINDOW + lost - apps.missing())
-                        .map(Envelope::of).toList()),
+                        .map(Envelope::of)
+                        .toList()),
                 0,
                 1,
                 TimeUnit.MILLISECONDS);
@@ -249,7 +250,8 @@ final class Pair implements AutoCloseable {
     }
 
     CompletionStage<Void> sendSnapshot(int bytes) {
-        return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(new ByteArrayInputStream(new byte[bytes]), bytes));
+        return leader.sendSnapshot(
+                Envelope.of(snapshot()), SnapshotSource.of(new ByteArrayInputStream(new byte[bytes]), bytes));
     }
 
     /** @param bytesPerSecond 0 for no limit */

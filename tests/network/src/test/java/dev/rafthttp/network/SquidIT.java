@@ -58,7 +58,9 @@ class SquidIT {
         Files.writeString(
                 directory.resolve("squid.conf"),
                 Files.readString(Checkout.resolve("tests/network/proxies/squid/squid.conf"))
-                                .replace(" 2380", " " + LEADER.getPort() + " " + FOLLOWER.getPort() + " " + DOWN.getPort())
+                                .replace(
+                                        " 2380",
+                                        " " + LEADER.getPort() + " " + FOLLOWER.getPort() + " " + DOWN.getPort())
                                 .replace("10.0.0.1:3128", PROXY.getAuthority())
                                 .replace("/etc/squid/passwords", passwords.toString())
                         + """
@@ -98,7 +100,10 @@ class SquidIT {
     private static Pair pair(String credentials, URI proxy, Dialect dialect) {
         URI url = URI.create("http://" + credentials + proxy.getAuthority());
         return new Pair(
-                LEADER, FOLLOWER, directory, builder -> builder.forwardProxy(url).peerDialect(dialect));
+                LEADER,
+                FOLLOWER,
+                directory,
+                builder -> builder.forwardProxy(url).peerDialect(dialect));
     }
 
     @ParameterizedTest

@@ -149,8 +149,7 @@ class MainTest {
 
             assertThat(node(directory, address)).isEqualTo(3);
 
-            assertThat(text(err))
-                    .contains("kvstore node: member " + member + " was removed from its cluster: no more");
+            assertThat(text(err)).contains("kvstore node: member " + member + " was removed from its cluster: no more");
             assertThat(log.texts())
                     .containsExactly("member " + member + " has been removed from its cluster and stops: no more");
             assertThat(log.all())

@@ -70,7 +70,8 @@ class TransportOptionsTest {
                 .replace("$LAB", LAB)
                 .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
                 .replace("$CERT", "--peer-cert-file=" + files.certFile() + " --peer-key-file=" + files.keyFile())
-                .replace("$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
+                .replace(
+                        "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
     }
 
     private SidecarOptions parse(String given) {
@@ -131,7 +132,10 @@ class TransportOptionsTest {
 
         assertThat(transport(behindProxy).tls()).contains(PeerTls.trusting(ca));
         assertThat(transport(behindProxy + "$CERT"))
-                .returns(Optional.of(PeerTls.of(files.certFile(), files.keyFile()).withTrustedCa(ca)), TransportConfig::tls)
+                .returns(
+                        Optional.of(
+                                PeerTls.of(files.certFile(), files.keyFile()).withTrustedCa(ca)),
+                        TransportConfig::tls)
                 .returns(true, TransportConfig::isListenerPlain);
     }
 
@@ -142,7 +146,8 @@ class TransportOptionsTest {
 
         assertThat(transport(mutual + "--peer-cert-allowed-cn=a,b").tls())
                 .contains(files.allowing(AllowedPeers.withCommonName("a", "b")));
-        assertThat(transport(mutual + "--peer-cert-allowed-hostname=b.example.org,192.0.2.1").tls())
+        assertThat(transport(mutual + "--peer-cert-allowed-hostname=b.example.org,192.0.2.1")
+                        .tls())
                 .contains(files.allowing(AllowedPeers.withHostname("b.example.org", "192.0.2.1")));
         assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.refusingRevoked(crl));
         assertThat(transport(mutual + "--peer-tls-min-version=TLS1.3").tls())

@@ -86,7 +86,8 @@ public final class AdminApi implements AutoCloseable {
         metrics = new MetricsApi(
                 instruments.metrics(), instruments.raft(), instruments.safety().metrics(subject.metrics()));
         health = new Health(subject::threads);
-        Handler all = new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
+        Handler all =
+                new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
         server = new ApiServer(settings.listen(), settings.token(), settings.tls(), around.apply(all));
     }
 

@@ -115,10 +115,13 @@ record FaultPlan(long seed, List<FaultRule> rules) {
     }
 
     private static <T> Optional<T> choice(JsonFields rule, String name, T[] all, Function<T, String> label) {
-        return rule.optional(name, labels(all, label), text -> Stream.of(all)
-                .filter(each -> label.apply(each).equals(text))
-                .findAny()
-                .orElseThrow(IllegalArgumentException::new));
+        return rule.optional(
+                name,
+                labels(all, label),
+                text -> Stream.of(all)
+                        .filter(each -> label.apply(each).equals(text))
+                        .findAny()
+                        .orElseThrow(IllegalArgumentException::new));
     }
 
     private static <T> String labels(T[] all, Function<T, String> label) {

@@ -102,7 +102,9 @@ public final class Rejections {
                 written.succeeded();
             } else {
                 sincePause.set(0);
-                components.getScheduler().schedule(() -> components.getExecutor().execute(written::succeeded), PAUSE);
+                components
+                        .getScheduler()
+                        .schedule(() -> components.getExecutor().execute(written::succeeded), PAUSE);
             }
         };
         Content.copy(request, discard, Callback.from(timer::cancel, exchange));

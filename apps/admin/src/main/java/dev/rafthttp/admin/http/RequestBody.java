@@ -55,9 +55,7 @@ public final class RequestBody implements Runnable {
     public RequestBody(Request request, Sink sink) {
         this.request = request;
         this.sink = sink;
-        this.available = sink.mayBlock()
-                ? this
-                : Invocable.from(InvocationType.NON_BLOCKING, () -> read(TURN_BYTES));
+        this.available = sink.mayBlock() ? this : Invocable.from(InvocationType.NON_BLOCKING, () -> read(TURN_BYTES));
     }
 
     /** Reads until there is nothing to read, on the caller's thread; then as the sink allows. */

@@ -34,8 +34,8 @@ public final class SnapshotRateApi {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
             return;
         }
-        Runnable respond = () ->
-                Json.respond(response, callback, HttpStatus.OK_200, new Rate(transport.snapshotRate()));
+        Runnable respond =
+                () -> Json.respond(response, callback, HttpStatus.OK_200, new Rate(transport.snapshotRate()));
         if (HttpMethod.PUT.is(request.getMethod())) {
             JsonBody.read(request, response, callback, FORM, body -> {
                 transport.setSnapshotRate(parse(body));

@@ -23,7 +23,8 @@ public record RoutedMessage(long group, long from, long to, Message message) {
     public static RoutedMessage sentBy(MemberId member, Envelope envelope) {
         return envelope.group() == Envelope.NO_GROUP
                 ? of(envelope.message())
-                : new RoutedMessage(envelope.group(), member.value(), envelope.peer().value(), envelope.message());
+                : new RoutedMessage(
+                        envelope.group(), member.value(), envelope.peer().value(), envelope.message());
     }
 
     /** A message that a member receives. */

@@ -265,7 +265,8 @@ final class ObservedGroup {
             return;
         }
         ObservedElection present = election == null ? beginElection(now) : election;
-        present.asked(new MemberId(from), message.getTerm(), message.getContext().equals(TRANSFER));
+        present.asked(
+                new MemberId(from), message.getTerm(), message.getContext().equals(TRANSFER));
         candidate = from;
         campaignedAt = now;
         steppedDown |= isLeader(from);

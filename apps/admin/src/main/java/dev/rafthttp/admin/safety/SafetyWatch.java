@@ -87,13 +87,12 @@ public final class SafetyWatch {
     /** Adds metrics to others; none if nothing is checked. */
     public List<Collector> metrics(List<Collector> others) {
         List<Collector> all = new ArrayList<>(others);
-        all.addAll(checker.map(checked -> List.of(
-                        Collectors.counter(
-                                "rafthttp_safety_violations_total",
-                                "Violations of Raft's safety properties",
-                                counter -> counts.forEach(
-                                        (property, violations) -> counter.add(violations.sum(), property.label())),
-                                "property")))
+        all.addAll(checker.map(checked -> List.of(Collectors.counter(
+                        "rafthttp_safety_violations_total",
+                        "Violations of Raft's safety properties",
+                        counter -> counts.forEach(
+                                (property, violations) -> counter.add(violations.sum(), property.label())),
+                        "property")))
                 .orElse(List.of()));
         return all;
     }

@@ -83,7 +83,8 @@ class FaultInjectorTest {
         set("{\"action\":\"drop\",\"types\":[\"MsgHeartbeat\"],\"from\":\"1\",\"to\":\"2\",\"limit\":2}");
         pass(1, 3);
         Message other = TestMessages.fromPeer(TestMessages.heartbeat(4));
-        assertThat(faults.pass(RoutedMessage.of(other), path) == RaftCallback.TAKEN).isTrue();
+        assertThat(faults.pass(RoutedMessage.of(other), path) == RaftCallback.TAKEN)
+                .isTrue();
         assertThat(faults.pass(RoutedMessage.of(TestMessages.app(5)), path) == RaftCallback.TAKEN)
                 .isTrue();
 
@@ -167,7 +168,8 @@ class FaultInjectorTest {
                     .isNotNull();
             if (othersCome) {
                 Message other = TestMessages.fromPeer(TestMessages.heartbeat(0));
-                assertThat(faults.pass(RoutedMessage.of(other), new RecordingPath())).isNotNull();
+                assertThat(faults.pass(RoutedMessage.of(other), new RecordingPath()))
+                        .isNotNull();
             }
         }
         List<String> lost = new ArrayList<>(recorded.events);
@@ -194,8 +196,8 @@ class FaultInjectorTest {
                 .build();
 
         IntStream.range(0, 30)
-                .forEach(any ->
-                        assertThat(faults.pass(RoutedMessage.of(emptyEntries), path)).isNotNull());
+                .forEach(any -> assertThat(faults.pass(RoutedMessage.of(emptyEntries), path))
+                        .isNotNull());
 
         assertThat(faults.document().rules().get(0).overflowed()).isGreaterThanOrEqualTo(20);
     }

@@ -49,8 +49,7 @@ class ApiTlsTest {
     @BeforeEach
     void start() throws IOException {
         PeerTls issued = ca.mutual(folder, "node", "127.0.0.1");
-        files = PeerTls.of(issued.certFile(), issued.keyFile())
-                .withMinVersion(TlsVersion.TLS_1_3);
+        files = PeerTls.of(issued.certFile(), issued.keyFile()).withMinVersion(TlsVersion.TLS_1_3);
         Path token = Files.writeString(folder.resolve("token"), SECRET.orElseThrow());
         server = new ApiServer(
                 url, Optional.of(TokenFile.read(token)), Optional.of(files), new Handler.Abstract.NonBlocking() {

@@ -41,7 +41,10 @@ public final class CheckCommand implements Callable<Integer> {
     @Mixin
     private final LogOptions log = new LogOptions();
 
-    @Parameters(paramLabel = "FILE", arity = "1..*", description = "Files written by tap --output; - is standard input.")
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "1..*",
+            description = "Files written by tap --output; - is standard input.")
     private List<String> files = List.of();
 
     public CheckCommand(InputStream in, PrintStream out, PrintStream err) {

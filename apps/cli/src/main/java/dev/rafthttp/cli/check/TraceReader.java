@@ -38,7 +38,8 @@ final class TraceReader {
             try {
                 JsonObject json = JsonParser.parseString(line).getAsJsonObject();
                 if (json.has("missed")) {
-                    gaps.accept("line " + number + ": tap missed " + json.get("missed").getAsLong() + " messages");
+                    gaps.accept("line " + number + ": tap missed "
+                            + json.get("missed").getAsLong() + " messages");
                 } else if (json.has("time") && json.has("message")) {
                     Message message = MessageJson.parse(
                             StandardCharsets.UTF_8.encode(json.get("message").toString()));
@@ -60,7 +61,8 @@ final class TraceReader {
     }
 
     private static RoutedMessage routed(JsonObject line, Message message) {
-        long group = line.has("group") ? RoutedMessage.parseGroup(line.get("group").getAsString()) : 0;
+        long group =
+                line.has("group") ? RoutedMessage.parseGroup(line.get("group").getAsString()) : 0;
         if (group == 0) {
             return RoutedMessage.of(message);
         }

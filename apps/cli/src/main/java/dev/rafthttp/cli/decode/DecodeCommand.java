@@ -38,13 +38,10 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp decode}: prints the messages of a captured body. */
 @Command(
         name = "decode",
-        description = "Print the messages of a captured stream or snapshot. Each line has the offset, sender, recipient,"
-                + " type, term, index, entries, bytes and commit index.",
-        exitCodeList = {
-            "0:Success",
-            "1:The file cannot be read, or is corrupt",
-            Commands.EXIT_2
-        })
+        description =
+                "Print the messages of a captured stream or snapshot. Each line has the offset, sender, recipient,"
+                        + " type, term, index, entries, bytes and commit index.",
+        exitCodeList = {"0:Success", "1:The file cannot be read, or is corrupt", Commands.EXIT_2})
 @Examples("""
         rafthttp decode --stream message body.bin
         rafthttp decode --stream msgappv2 --response response.bin request.bin
@@ -160,7 +157,8 @@ public final class DecodeCommand implements Callable<Integer> {
             return List.of();
         }
         if (SNAPSHOT.equals(stream)) {
-            throw OptionException.invalid(STREAM, stream, "msgappv2 or message, with " + EXTENSIONS + " or " + RESPONSE);
+            throw OptionException.invalid(
+                    STREAM, stream, "msgappv2 or message, with " + EXTENSIONS + " or " + RESPONSE);
         }
         if (extensions == null) {
             return pickedBy(String.valueOf(response));

@@ -54,7 +54,8 @@ public class ApiOptions {
         } else if (token == null && !HttpUrl.isLoopback(url)) {
             throw OptionException.invalid(LISTEN_NODE, url, "a loopback address, or " + TOKEN_FILE + " to protect it");
         }
-        return new ApiSettings(url, Optional.ofNullable(token), tls(url.getScheme().equals("https")));
+        return new ApiSettings(
+                url, Optional.ofNullable(token), tls(url.getScheme().equals("https")));
     }
 
     private Optional<PeerTls> tls(boolean isHttps) {

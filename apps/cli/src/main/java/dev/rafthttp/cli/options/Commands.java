@@ -93,7 +93,8 @@ public final class Commands {
             return CommandLine.ExitCode.OK;
         }
         if (!(spec.userObject() instanceof Callable<?> callable)) {
-            throw OptionException.missing("COMMAND", "one of " + String.join(", ", spec.subcommands().keySet()));
+            throw OptionException.missing(
+                    "COMMAND", "one of " + String.join(", ", spec.subcommands().keySet()));
         }
         settings.check(spec, warnings);
         try {
@@ -168,12 +169,14 @@ public final class Commands {
     /** Reports the failure of a converter in the same form as every other invalid value. */
     private static String explain(ParameterException failure) {
         ArgSpec argument = failure.getArgSpec();
-        if (argument == null || failure.getValue() == null || !(failure.getCause() instanceof IllegalArgumentException cause)) {
+        if (argument == null
+                || failure.getValue() == null
+                || !(failure.getCause() instanceof IllegalArgumentException cause)) {
             return PeerUrls.redact(String.valueOf(failure.getMessage()));
         }
         String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
-        return String.valueOf(
-                OptionException.because(name, failure.getValue(), cause.getMessage()).getMessage());
+        return String.valueOf(OptionException.because(name, failure.getValue(), cause.getMessage())
+                .getMessage());
     }
 
     /** An unexpected failure with its causes. The debug log has the stack trace. */

@@ -118,6 +118,7 @@ final class ConfigFile {
     }
 
     private OptionException error(Node node, String reason) {
-        return OptionException.because(OPTION, name, "line " + (node.getStartMark().getLine() + 1) + ": " + reason);
+        return OptionException.because(
+                OPTION, name, "line " + (node.getStartMark().getLine() + 1) + ": " + reason);
     }
 }

@@ -46,7 +46,8 @@ public final class Converters {
                 .registerConverter(ClusterId.class, text -> parse(text, ClusterId::parse, ID))
                 .registerConverter(ServerVersion.class, text -> parse(text, ServerVersion::parse, "MAJOR.MINOR.PATCH"))
                 .registerConverter(TlsVersion.class, text -> parse(text, TlsVersion::parse, "TLS1.2 or TLS1.3"))
-                .registerConverter(MessageType.class, text -> parse(text, MessageType::valueOf, "a type such as MsgApp"))
+                .registerConverter(
+                        MessageType.class, text -> parse(text, MessageType::valueOf, "a type such as MsgApp"))
                 .registerConverter(TokenFile.class, text -> read(text, TokenFile::read))
                 .registerConverter(TrustedCa.class, text -> read(text, TrustedCa::read))
                 .registerConverter(Dialect.class, choice(Dialect.values()))

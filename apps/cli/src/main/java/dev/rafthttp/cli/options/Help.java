@@ -21,7 +21,8 @@ public final class Help {
 
     /** The help of a command, or the list of all commands. */
     static String of(CommandSpec command) {
-        StringBuilder text = new StringBuilder(wrap(String.join(" ", command.usageMessage().description()), 0));
+        StringBuilder text =
+                new StringBuilder(wrap(String.join(" ", command.usageMessage().description()), 0));
         text.append("\nUsage: ").append(command.qualifiedName());
         if (!command.subcommands().isEmpty()) {
             text.append(" COMMAND [OPTION]...\n\nCommands:\n");
@@ -31,7 +32,8 @@ public final class Help {
         text.append(" [OPTION]...");
         command.positionalParameters().forEach(argument -> text.append(' ').append(synopsis(argument)));
         Examples examples = command.userObject().getClass().getAnnotation(Examples.class);
-        text.append(examples == null ? "\n" : "\n\nExamples:\n" + examples.value().indent(2));
+        text.append(
+                examples == null ? "\n" : "\n\nExamples:\n" + examples.value().indent(2));
         sections(command).forEach((heading, arguments) -> {
             text.append('\n').append(heading).append(":\n");
             arguments.forEach(each -> text.append("  " + synopsis(each) + "\n" + wrap(description(each), 6)));
@@ -57,7 +59,8 @@ public final class Help {
             if (section == null) {
                 addSections(mixin, sections, rest);
             } else {
-                sections.computeIfAbsent(section.value(), any -> new ArrayList<>()).addAll(mixin.options());
+                sections.computeIfAbsent(section.value(), any -> new ArrayList<>())
+                        .addAll(mixin.options());
                 rest.removeAll(mixin.options());
             }
         }

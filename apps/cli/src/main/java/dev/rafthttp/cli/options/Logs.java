@@ -74,7 +74,8 @@ public final class Logs {
     /** Writes the waiting lines, for at most two seconds, and ends the log. Call before the process exits. */
     public static void close() {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-        Appender<ILoggingEvent> async = context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(ASYNC);
+        Appender<ILoggingEvent> async =
+                context.getLogger(Logger.ROOT_LOGGER_NAME).getAppender(ASYNC);
         if (async != null) {
             async.stop();
         }

@@ -36,7 +36,8 @@ public record NamedUrls(Map<String, List<URI>> byName) {
                 throw new IllegalArgumentException(quoted + "expected NAME=URL");
             }
             try {
-                urls.computeIfAbsent(name, any -> new ArrayList<>()).add(Converters.peerUrl(part.substring(equals + 1)));
+                urls.computeIfAbsent(name, any -> new ArrayList<>())
+                        .add(Converters.peerUrl(part.substring(equals + 1)));
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(quoted + e.getMessage(), e);
             }

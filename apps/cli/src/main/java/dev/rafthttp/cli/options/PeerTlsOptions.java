@@ -125,8 +125,9 @@ public final class PeerTlsOptions {
 
     /** Listeners are all https or all plain. A certificate that is used nowhere most likely means a missing "s". */
     private void checkListeners(Map<String, List<URI>> listeners, List<URI> dialed) {
-        boolean onlyDials =
-                !clientCertAuth && !arePlain(dialed) && listeners.values().stream().allMatch(PeerTlsOptions::arePlain);
+        boolean onlyDials = !clientCertAuth
+                && !arePlain(dialed)
+                && listeners.values().stream().allMatch(PeerTlsOptions::arePlain);
         boolean expectsHttps = certFile != null && !onlyDials;
         requires(CRL_FILE, crlFile != null && expectsHttps, CLIENT_CERT_AUTH, clientCertAuth);
         String expected = expectsHttps

@@ -58,8 +58,12 @@ final class Settings implements IDefaultValueProvider {
         file.checkKeys(keys);
         Set<String> known = keys.stream().map(Settings::variableName).collect(Collectors.toSet());
         new TreeMap<>(environment).forEach((name, value) -> {
-            if (name.startsWith(PREFIX) && !value.isEmpty() && !known.contains(name) && !OTHER_VARIABLES.contains(name)) {
-                warnings.accept("ignoring the environment variable " + name + ", which is not an option of this command");
+            if (name.startsWith(PREFIX)
+                    && !value.isEmpty()
+                    && !known.contains(name)
+                    && !OTHER_VARIABLES.contains(name)) {
+                warnings.accept(
+                        "ignoring the environment variable " + name + ", which is not an option of this command");
             }
         });
     }

@@ -21,11 +21,7 @@ import picocli.CommandLine.Option;
         name = "insert",
         description = "Print the commands that insert relays into a running etcd cluster. Reads the member list from"
                 + " standard input, and changes nothing.",
-        exitCodeList = {
-            "0:Success",
-            "1:There is no plan for this input",
-            Commands.EXIT_2
-        })
+        exitCodeList = {"0:Success", "1:There is no plan for this input", Commands.EXIT_2})
 @Examples("""
         etcdctl member list -w json | rafthttp insert
         """)

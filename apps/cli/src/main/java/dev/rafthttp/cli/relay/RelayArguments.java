@@ -126,7 +126,10 @@ final class RelayArguments {
                 description = "Name or ID of the member beside which this relay runs. Default: one relay for all.")
         @Nullable String local;
 
-        @Option(names = LISTEN_UPLINK, paramLabel = "URL", description = "URL to listen on for other relays, with --local.")
+        @Option(
+                names = LISTEN_UPLINK,
+                paramLabel = "URL",
+                description = "URL to listen on for other relays, with --local.")
         @Nullable URI listenUplink;
 
         @Option(
@@ -186,7 +189,9 @@ final class RelayArguments {
         TransportSettings settings = transport.settings();
         PeerPaths paths = paths();
         Optional<String> local = Optional.ofNullable(routes.local);
-        String owner = derived.map(known -> known.local().map(MemberId::toString).orElse(known.cluster().toString()))
+        String owner = derived.map(known -> known.local()
+                        .map(MemberId::toString)
+                        .orElse(known.cluster().toString()))
                 .orElse(local.orElse("cluster"));
         Storage storage = directories.storage(Directories.usual(owner, "relay"), state -> state.resolve("snapshots"));
         DiscoveryOptions discovery = discovery();
@@ -264,7 +269,8 @@ final class RelayArguments {
             }
         });
         List<RelayMember> members = new ArrayList<>();
-        ids.forEach((name, id) -> members.add(new RelayMember(id, name, cluster.initialCluster.of(name), nextHop(name))));
+        ids.forEach(
+                (name, id) -> members.add(new RelayMember(id, name, cluster.initialCluster.of(name), nextHop(name))));
         return new Identity(
                 cluster.id != null ? cluster.id : ClusterIdentity.clusterId(ids.values()),
                 Optional.ofNullable(routes.local).map(ids::get),

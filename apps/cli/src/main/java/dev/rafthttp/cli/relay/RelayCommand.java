@@ -48,6 +48,8 @@ public final class RelayCommand extends ServiceCommand {
         RelayArguments.Plan plan = arguments.plan(listeners);
         log.apply();
         Function<Identity, Relay> relay = plan.options().andThen(Relay::new);
-        return plan.derived().<Service>map(relay).orElseGet(() -> new PendingRelay(plan.lookup(), relay, plan.grace(), stop));
+        return plan.derived()
+                .<Service>map(relay)
+                .orElseGet(() -> new PendingRelay(plan.lookup(), relay, plan.grace(), stop));
     }
 }

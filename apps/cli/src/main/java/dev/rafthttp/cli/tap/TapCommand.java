@@ -85,7 +85,9 @@ public final class TapCommand implements Callable<Integer> {
         log.apply();
         if (group != null) {
             OptionException.convert(
-                    GROUP, group, text -> Converters.parse(text, RoutedMessage::parseGroup, "a decimal number below 2^64"));
+                    GROUP,
+                    group,
+                    text -> Converters.parse(text, RoutedMessage::parseGroup, "a decimal number below 2^64"));
         }
         try (TapClient client = source.connect(json || output != null)) {
             MemberNames names = MemberNames.of(client.status());

@@ -39,8 +39,8 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
         this.id = peer.id();
         this.node = options.member();
         this.script = script;
-        JettyRaftTransport.Builder builder =
-                JettyRaftTransport.builder(id, options.cluster().id())
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(
+                        id, options.cluster().id())
                 .peerUrls(peer.urls())
                 .peerDialect(options.cluster().dialect())
                 .serverVersion(options.cluster().version())

@@ -127,11 +127,13 @@ final class RaftChecks {
     }
 
     /** Waits until the node has sent an entry after the given one, to the first peer too. */
-    private static boolean isExtended(SimulatedCluster cluster, long last, Duration timeout) throws InterruptedException {
+    private static boolean isExtended(SimulatedCluster cluster, long last, Duration timeout)
+            throws InterruptedException {
         return cluster.await(
                 timeout,
                 () -> cluster.lastIndex() > last
-                        && cluster.toFirst().stream().anyMatch(each -> each.getIndex() + each.getEntriesCount() > last));
+                        && cluster.toFirst().stream()
+                                .anyMatch(each -> each.getIndex() + each.getEntriesCount() > last));
     }
 
     static Verdict snapshot(NodeFixture fixture) throws InterruptedException {

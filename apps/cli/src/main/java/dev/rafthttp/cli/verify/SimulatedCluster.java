@@ -73,7 +73,8 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     /** @param options those of the node's sidecar, with two peers or more */
     SimulatedCluster(SidecarOptions options) {
         node = options.member().value();
-        options.cluster().peers()
+        options.cluster()
+                .peers()
                 .forEach(peer -> peers.put(
                         new PeerTransport(peer, options, this),
                         new SimulatedPeer(peer.id().value(), entry -> {})));

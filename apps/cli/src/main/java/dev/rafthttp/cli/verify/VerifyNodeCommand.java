@@ -165,8 +165,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
                 "a request of the node of member " + options.cluster().names().shown(options.member()) + " at "
                         + options.api().listen() + ": start it");
         if (!fixture.requests().await(UNTIL_THE_NODE_COMES, fixture.requests()::hasBegun)) {
-            throw new CannotRunException("no node has made a request" + within + ": is " + options.api().listen()
-                    + " the sidecar that it uses?");
+            throw new CannotRunException("no node has made a request" + within + ": is "
+                    + options.api().listen() + " the sidecar that it uses?");
         }
         waiting("", "the node to ask its silent peers for votes");
         if (!fixture.cluster().fallSilent(UNTIL_THE_NODE_COMES)) {

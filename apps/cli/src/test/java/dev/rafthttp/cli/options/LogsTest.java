@@ -41,7 +41,9 @@ class LogsTest {
 
     private static String line(LoggingEvent event, boolean json) {
         return new String(
-                Logs.encoder(CONTEXT, json ? Logs.Format.JSON : Logs.Format.TEXT).encode(event), StandardCharsets.UTF_8);
+                Logs.encoder(CONTEXT, json ? Logs.Format.JSON : Logs.Format.TEXT)
+                        .encode(event),
+                StandardCharsets.UTF_8);
     }
 
     private static String line(boolean json) {

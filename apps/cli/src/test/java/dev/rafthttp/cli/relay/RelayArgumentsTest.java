@@ -55,7 +55,8 @@ class RelayArgumentsTest {
         PeerTls files = new TestCa("ca").mutual(directory, "relay", "127.0.0.1");
         return all.replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
                 .replace("$CERT", "--peer-cert-file=" + files.certFile() + " --peer-key-file=" + files.keyFile())
-                .replace("$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
+                .replace(
+                        "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
     }
 
     private RelayOptions parse(String options) {
@@ -104,14 +105,16 @@ class RelayArgumentsTest {
 
     @Test
     void shouldUseExplicitIdsWhenTheyCannotBeDerived() {
-        assertThat(parse("$ALONE --member-ids=c=1234abcd --cluster-id=fa382b6b47c3c31").members())
+        assertThat(parse("$ALONE --member-ids=c=1234abcd --cluster-id=fa382b6b47c3c31")
+                        .members())
                 .extracting(member -> member.id().toString())
                 .containsExactly("2d1b1a9e7e94b7cb", "2d6ad8dfaeaf7635", "1234abcd");
     }
 
     @Test
     void shouldAddTheOffsetToThePortWhenAMemberHasNoTarget() {
-        assertThat(parse("$LAB --targets=b=http://127.0.0.1:9 --target-port-offset=-1000").members())
+        assertThat(parse("$LAB --targets=b=http://127.0.0.1:9 --target-port-offset=-1000")
+                        .members())
                 .extracting(member -> member.nextHop().getPort())
                 .containsExactly(10380, 9, 10382);
     }

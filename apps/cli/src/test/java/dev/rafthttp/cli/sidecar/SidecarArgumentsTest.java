@@ -58,7 +58,8 @@ class SidecarArgumentsTest {
                 .replace("$LAB", LAB)
                 .replace("$MUTUAL", "$CERT $CA --peer-client-cert-auth")
                 .replace("$CERT", "--peer-cert-file=" + files.certFile() + " --peer-key-file=" + files.keyFile())
-                .replace("$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow())
+                .replace(
+                        "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow())
                 .replace("$DIR", directory.toString());
     }
 
@@ -117,7 +118,10 @@ class SidecarArgumentsTest {
         Path longest = Files.createDirectory(
                 directory.resolve("x".repeat(102 - directory.toString().length() - "//node.sock".length())));
 
-        assertThat(parse("$LAB --listen-node=unix:" + longest + "/node.sock").api().listen().getPath())
+        assertThat(parse("$LAB --listen-node=unix:" + longest + "/node.sock")
+                        .api()
+                        .listen()
+                        .getPath())
                 .hasSize(102);
         assertThat(error("$LAB --listen-node=unix:" + longest + "/node1.sock")).endsWith("of at most 102 bytes");
         assertThat(error("$LAB --listen-node=unix:/" + "\u00e9".repeat(60))).endsWith("of at most 102 bytes");

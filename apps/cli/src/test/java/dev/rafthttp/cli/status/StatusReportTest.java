@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 /** The text for the status of a relay. {@code TapCommandTest} asks a real sidecar, and the relay's page a real relay. */
 class StatusReportTest {
     private static StatusReport report(String problems, String raft) {
-        return new StatusReport(JsonParser.parseString("""
+        return new StatusReport(
+                JsonParser.parseString("""
                 {cluster: cafe, problems: [%s], raft: {%s},
                  members: [{id: '3', name: c}, {id: '1', name: a}, {id: '2', name: b}],
                  directions: [
@@ -19,7 +20,8 @@ class StatusReportTest {
 
     @Test
     void shouldNameTheLeaderAndTheLagWhenAFollowerIsPaused() {
-        StatusReport report = report("{message: 'c does not respond'}, {message: 'c is behind by 360 entries, 12 s'}", """
+        StatusReport report =
+                report("{message: 'c does not respond'}, {message: 'c is behind by 360 entries, 12 s'}", """
                 state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 30.2, unreachable: [],
                 quorum: {voters: 3, needed: 2, connected: 2, tolerates: 0},
                 followers: [{member: '2', responding: true, match: 900, lagEntries: 0, lagSeconds: 0},

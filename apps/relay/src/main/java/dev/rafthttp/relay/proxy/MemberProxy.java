@@ -105,8 +105,8 @@ public final class MemberProxy implements AutoCloseable {
                 topology.forwardProxyTo(member.id()));
         Handler routed = new Router(paths, servlets, forwarder);
         Handler guarded = new LoopGuard(relay, isOwnInstance, member.id(), routed);
-        Handler watched = new RefusalWatch(
-                member.id(), paths, traffic, events, sender -> heard(sender, traffic), guarded);
+        Handler watched =
+                new RefusalWatch(member.id(), paths, traffic, events, sender -> heard(sender, traffic), guarded);
         this.frontend = new Frontend(
                 threads,
                 this::mayBeMember,
@@ -156,7 +156,8 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /** The configuration of the transport that proxies a member. */
-    private static JettyRaftTransport.Builder builder(RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
+    private static JettyRaftTransport.Builder builder(
+            RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
         JettyRaftTransport.Builder config = settings.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
                 .unknownTypes(true)

@@ -52,7 +52,8 @@ final class OutageLog {
 
     /** The member has been removed. */
     synchronized void forget(MemberId member) {
-        failing.keySet().removeIf(dial -> dial.member().equals(member) || dial.proxy().equals(member));
+        failing.keySet()
+                .removeIf(dial -> dial.member().equals(member) || dial.proxy().equals(member));
         unreachable.remove(member);
     }
 }

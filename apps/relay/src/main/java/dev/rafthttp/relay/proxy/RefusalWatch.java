@@ -99,7 +99,9 @@ final class RefusalWatch extends Handler.Wrapper {
                 if (last && !hasLastWrite()) {
                     Optional<MemberId> sender = sender(getRequest());
                     events.requestRefused(frontend, sender, kind, getStatus(), text());
-                    if (Refusal.statedBy(getStatus(), text()).filter(UNDECODABLE::contains).isPresent()) {
+                    if (Refusal.statedBy(getStatus(), text())
+                            .filter(UNDECODABLE::contains)
+                            .isPresent()) {
                         sender.map(id -> traffic.of(id, frontend))
                                 .orElseGet(traffic::others)
                                 .undecodable();

@@ -79,7 +79,6 @@ public final class Traffic {
             public PeerListener forPeer(MemberId peer) {
                 return new StreamCounts(of(peer, proxied), of(proxied, peer));
             }
-
         };
         return List.of(counts, instruments.metrics().of(proxied), raft().linksOf(proxied));
     }

@@ -202,17 +202,19 @@ class CouplingsTest {
 
     @Test
     void shouldRespondToARequestThatComesBeforeTheMeeting() {
-        couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, new StreamRequest() {
-            @Override
-            public void accept() {
-                throw new AssertionError("nothing offers the messages");
-            }
+        couplings
+                .of(Relays.B, NO_POSTS)
+                .requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, new StreamRequest() {
+                    @Override
+                    public void accept() {
+                        throw new AssertionError("nothing offers the messages");
+                    }
 
-            @Override
-            public void refuse(RaftTransportException cause) {
-                refusals.add(cause.getMessage());
-            }
-        });
+                    @Override
+                    public void refuse(RaftTransportException cause) {
+                        refusals.add(cause.getMessage());
+                    }
+                });
         couplings.forget(Relays.A);
 
         assertThat(refusals).singleElement().asString().contains("has been removed");

@@ -62,6 +62,8 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
             fields.reject("urls", "at least one " + HttpUrl.EXPECTED_OF_PEER);
         }
         return new NodePeer(
-                id, urls, fields.optional("dialect", DIALECTS, NodePeer::dialect).orElse(usual));
+                id,
+                urls,
+                fields.optional("dialect", DIALECTS, NodePeer::dialect).orElse(usual));
     }
 }

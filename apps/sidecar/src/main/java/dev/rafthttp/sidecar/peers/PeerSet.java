@@ -26,9 +26,10 @@ record PeerSet(List<NodePeer> peers, Set<MemberId> removed) {
                 .map(JsonElement::getAsJsonObject)
                 .orElseGet(JsonObject::new);
         List<NodePeer> peers = new ArrayList<>();
-        byId.asMap().forEach((key, value) -> fields.parse("peers", new JsonPrimitive(key), "IDs", PathId::parse)
-                .flatMap(id -> fields.nested("peers." + key, value).map(peer -> NodePeer.read(id, peer, usual)))
-                .ifPresent(peers::add));
+        byId.asMap()
+                .forEach((key, value) -> fields.parse("peers", new JsonPrimitive(key), "IDs", PathId::parse)
+                        .flatMap(id -> fields.nested("peers." + key, value).map(peer -> NodePeer.read(id, peer, usual)))
+                        .ifPresent(peers::add));
         Set<MemberId> removed = new LinkedHashSet<>(fields.list("removed", "IDs", PathId::parse));
         fields.validate();
         return new PeerSet(peers, removed);

@@ -96,7 +96,8 @@ public final class OutgoingSnapshots {
         }
         Envelope snapshot = routed.toEnvelope();
         Optional<SnapshotSource> file = post.file().map(sources::open);
-        SnapshotEvents.Sending progress = admit(post, snapshot, file.orElse(post.data()).size());
+        SnapshotEvents.Sending progress =
+                admit(post, snapshot, file.orElse(post.data()).size());
         if (progress == null) {
             file.ifPresent(IO::close);
             post.busy(maxPending + " snapshots are already pending, which is the limit");
@@ -134,7 +135,8 @@ public final class OutgoingSnapshots {
             progress.finished();
         } else {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-            String reason = String.valueOf(Objects.requireNonNullElse(cause, failure).getMessage());
+            String reason =
+                    String.valueOf(Objects.requireNonNullElse(cause, failure).getMessage());
             progress.failed(reason);
             post.fail(progress.id(), reason);
         }

@@ -135,8 +135,7 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
         if (Content.Chunk.isFailure(chunk)) {
             // A transient failure is the idle timeout. A silent node costs only the connection, so it may go on.
             if (chunk.isLast() && stopReading()) {
-                Rejections.unreadable(
-                        request, response, callback, chunk.getFailure(), decoder.offset(), Json::errorOf);
+                Rejections.unreadable(request, response, callback, chunk.getFailure(), decoder.offset(), Json::errorOf);
             }
             return !chunk.isLast();
         }

@@ -111,8 +111,7 @@ class ReceivedSnapshotsTest {
 
     @Test
     void shouldKeepCapacityForOthersWhenOneMemberSendsSnapshotDataWithoutEnd() throws Exception {
-        ReceivedSnapshots snapshotStore =
-                new ReceivedSnapshots(new FileSnapshotStore(folder, 350));
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(folder, 350));
         receive(snapshotStore, snapshot(0xa, 1), 100);
         receive(snapshotStore, snapshot(0xa, 2), 100);
 
@@ -130,9 +129,7 @@ class ReceivedSnapshotsTest {
     }
 
     private static List<Long> indexes(ReceivedSnapshots snapshotStore) throws IOException {
-        return snapshotStore.list().stream()
-                .map(each -> each.key().index())
-                .toList();
+        return snapshotStore.list().stream().map(each -> each.key().index()).toList();
     }
 
     @Test
@@ -151,15 +148,16 @@ class ReceivedSnapshotsTest {
 
     @Test
     void shouldEvictTheOldestButNeitherTheFreshNorTheLatestWhenSpaceIsNeeded() throws Exception {
-        ReceivedSnapshots snapshotStore =
-                new ReceivedSnapshots(new FileSnapshotStore(folder, 400));
+        ReceivedSnapshots snapshotStore = new ReceivedSnapshots(new FileSnapshotStore(folder, 400));
         leave(snapshotStore, 1, Duration.ofHours(1));
         leave(snapshotStore, 2, Duration.ofHours(2));
         leave(snapshotStore, 3, Duration.ZERO);
         leave(snapshotStore, 4, Duration.ofHours(3));
 
         snapshotStore.makeSpace(201);
-        assertThat(indexes(snapshotStore)).as("when evicting would not be enough").hasSize(4);
+        assertThat(indexes(snapshotStore))
+                .as("when evicting would not be enough")
+                .hasSize(4);
         snapshotStore.makeSpace(100);
         assertThat(indexes(snapshotStore)).containsExactly(1L, 3L, 4L);
         snapshotStore.makeSpace(200);

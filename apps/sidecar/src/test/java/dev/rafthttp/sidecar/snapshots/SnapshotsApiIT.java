@@ -88,7 +88,12 @@ class SnapshotsApiIT {
                         new NodePeer(C, List.of(FreeUrls.next()), Dialect.PUSH)),
                 folder);
         Outgoing outgoing = new Outgoing(
-                A, peers, doing(StreamControl.class), events, Instruments.of(Experiment.NONE, Optional.empty()), 64 << 20);
+                A,
+                peers,
+                doing(StreamControl.class),
+                events,
+                Instruments.of(Experiment.NONE, Optional.empty()),
+                64 << 20);
         FileSnapshotStore files = new FileSnapshotStore(folder.resolve("snapshot-data"));
         snapshots = new OutgoingSnapshots(
                 transport,

@@ -1,7 +1,6 @@
 package dev.rafthttp.sidecarclient.protocol;
 
 import dev.rafthttp.UrlHost;
-import dev.rafthttp.sidecarclient.SidecarClient;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -41,7 +41,10 @@ class NodeFramesTest implements NodeFrameDecoder.Sink {
         return new Envelope(
                 PEER,
                 group,
-                Message.newBuilder().setType(MessageType.MsgApp).addEntries(entry).build());
+                Message.newBuilder()
+                        .setType(MessageType.MsgApp)
+                        .addEntries(entry)
+                        .build());
     }
 
     @ParameterizedTest

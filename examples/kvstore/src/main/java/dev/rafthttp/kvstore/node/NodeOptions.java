@@ -2,8 +2,6 @@ package dev.rafthttp.kvstore.node;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.kv.RaftGroup;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;

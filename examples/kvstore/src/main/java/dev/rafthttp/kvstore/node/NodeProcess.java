@@ -113,7 +113,10 @@ final class NodeProcess implements AutoCloseable {
     }
 
     private void removed(RemovedMemberException why) {
-        fail(new FatalException("member " + options.member() + " was removed from its cluster: " + why.getMessage(), why, EXIT_REMOVED));
+        fail(new FatalException(
+                "member " + options.member() + " was removed from its cluster: " + why.getMessage(),
+                why,
+                EXIT_REMOVED));
     }
 
     private void fail(FatalException why) {

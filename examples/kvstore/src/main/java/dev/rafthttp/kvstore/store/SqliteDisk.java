@@ -31,8 +31,7 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
     private final Consumer<FatalException> failed;
     private boolean isBroken;
 
-    private SqliteDisk(
-            SqliteFile file, DiskFormat format, RaftModelFactory models, Consumer<FatalException> failed) {
+    private SqliteDisk(SqliteFile file, DiskFormat format, RaftModelFactory models, Consumer<FatalException> failed) {
         this.file = file;
         this.format = format;
         this.models = models;

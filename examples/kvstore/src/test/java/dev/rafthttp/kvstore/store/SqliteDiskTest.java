@@ -96,9 +96,7 @@ class SqliteDiskTest extends MemberDiskTest {
         Path other = Files.createDirectory(directory.resolve("other"));
         Files.writeString(other.resolve("raft.db"), "not a database, and long enough to be read as one".repeat(10));
 
-        assertThatThrownBy(() -> open(other))
-                .isInstanceOf(FatalException.class)
-                .hasMessageContaining("not a database");
+        assertThatThrownBy(() -> open(other)).isInstanceOf(FatalException.class).hasMessageContaining("not a database");
     }
 
     @Test

@@ -70,7 +70,10 @@ public final class MicrometerMetrics {
                             .description(metric.help)
                             .register(registry);
                 case COUNTER ->
-                    FunctionCounter.builder(metric.nameWithout("_total"), value, any -> value.get().value())
+                    FunctionCounter.builder(
+                                    metric.nameWithout("_total"),
+                                    value,
+                                    any -> value.get().value())
                             .tags(tags)
                             .description(metric.help)
                             .register(registry);

@@ -107,17 +107,24 @@ final class PeerMeters implements PeerListener {
         if (!status.get().remote()) {
             series.add(Metric.ACTIVE_PEERS, now -> flag(now.activeSince().isPresent()), local, peer);
         }
-        series.add(Metric.PEER_SLOW, now -> flag(now.link().filter(LinkStatus::slow).isPresent()), local, peer);
+        series.add(
+                Metric.PEER_SLOW,
+                now -> flag(now.link().filter(LinkStatus::slow).isPresent()),
+                local,
+                peer);
         series.add(Metric.IMPERSONATIONS, PeerStatus::impersonated, local, peer);
         series.add(
                 Metric.CLOCK_DIFFERENCE,
-                now -> now.probe().map(probe -> probe.clockDifferenceNanos() / 1e9).orElse(0.0),
+                now -> now.probe()
+                        .map(probe -> probe.clockDifferenceNanos() / 1e9)
+                        .orElse(0.0),
                 local,
                 peer);
         for (Lane lane : Lane.values()) {
             series.addLane(Metric.QUEUED_MESSAGES, lane, LaneStatus::queuedMessages);
             series.addLane(Metric.IN_DOUBT_MESSAGES, lane, LaneStatus::inDoubt);
-            series.addLane(Metric.CHECKSUM_MISMATCHES, lane, now -> now.encoding().checksumMismatches());
+            series.addLane(
+                    Metric.CHECKSUM_MISMATCHES, lane, now -> now.encoding().checksumMismatches());
         }
         for (StreamType type : StreamType.values()) {
             series.addLane(Metric.STREAM_ATTACHED, type.lane(), now -> flag(now.attached()));
@@ -199,7 +206,8 @@ final class PeerMeters implements PeerListener {
         boolean sent = direction == Direction.OUTBOUND;
         (sent ? allSentBytes : allReceivedBytes).add(bytes);
         if (succeeded) {
-            counter(sent ? Metric.SNAPSHOTS_SENT : Metric.SNAPSHOTS_RECEIVED, peer).increment();
+            counter(sent ? Metric.SNAPSHOTS_SENT : Metric.SNAPSHOTS_RECEIVED, peer)
+                    .increment();
             (sent ? snapshotsSent : snapshotsReceived).record(nanos);
         } else {
             counter(sent ? Metric.SNAPSHOT_SEND_FAILURES : Metric.SNAPSHOT_RECEIVE_FAILURES, peer)
@@ -290,7 +298,8 @@ final class PeerMeters implements PeerListener {
         void addLane(Metric metric, Lane lane, ToDoubleFunction<LaneStatus> value) {
             add(
                     metric,
-                    now -> value.applyAsDouble(Objects.requireNonNull(now.lanes().get(lane))),
+                    now -> value.applyAsDouble(
+                            Objects.requireNonNull(now.lanes().get(lane))),
                     local,
                     peer,
                     lane.label());

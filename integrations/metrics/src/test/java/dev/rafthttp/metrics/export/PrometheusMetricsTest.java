@@ -121,7 +121,8 @@ class PrometheusMetricsTest {
     void shouldHaveOneSeriesForAllMembersThatAreNoPeers() {
         Statuses.start(ofA, B);
         for (long id = 100; id < 200; id++) {
-            ofA.forUnknown(new MemberId(id)).dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgVote, DropReason.UNKNOWN_PEER);
+            ofA.forUnknown(new MemberId(id))
+                    .dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgVote, DropReason.UNKNOWN_PEER);
         }
 
         assertThat(value("rafthttp_unknown_peer_messages", "local", "a")).isEqualTo(100);

@@ -51,7 +51,8 @@ class ForwardProxyIT {
         server.start();
         try (TunnelProxy proxy = new TunnelProxy();
                 AnyHostClient client = new AnyHostClient(ClientTls.transport(Optional.empty()))) {
-            ForwardProxy.use(client, URI.create("http://user:secret@" + proxy.url().getAuthority()));
+            ForwardProxy.use(
+                    client, URI.create("http://user:secret@" + proxy.url().getAuthority()));
             client.start();
 
             client.GET("http://peer.invalid:" + server.getAddress().getPort());

@@ -65,7 +65,7 @@ final class ServerTls {
         factory.setEnsureSecureRequestCustomizer(false);
         connector.addFirstConnectionFactory(factory);
         connector.addBean(refused);
-        }
+    }
 
     /** Closes the connections of clients that are not {@linkplain ClientTrust trusted}, as if their handshakes had failed. */
     Handler before(Handler handler) {

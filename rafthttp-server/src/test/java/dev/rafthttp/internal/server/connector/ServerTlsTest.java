@@ -131,7 +131,7 @@ class ServerTlsTest {
             assertThat(isHungUpOn(half)).isTrue();
             assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
         }
-        }
+    }
 
     @Test
     void shouldSpeakHttp1AndAgreeOnNothingByAlpnWhenAClientOffersHttp2() throws Exception {

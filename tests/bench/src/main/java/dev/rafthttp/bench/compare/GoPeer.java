@@ -133,7 +133,11 @@ public enum GoPeer {
         }
         List<String> command = new ArrayList<>(List.of("go", "build", "-o", program.toString()));
         command.addAll(files());
-        Command.of(command).in(source).env(environment()).timeout(Duration.ofMinutes(20)).check();
+        Command.of(command)
+                .in(source)
+                .env(environment())
+                .timeout(Duration.ofMinutes(20))
+                .check();
         return program;
     }
 

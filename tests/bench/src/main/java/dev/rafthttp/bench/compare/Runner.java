@@ -34,7 +34,8 @@ public record Runner(
     private static final Path MESSAGES = MODULE.resolve("target/replay.bin");
 
     /** Builds the programs. This project's is the first. A peer in Go that cannot be built here is left out. */
-    public List<Program> programs(List<Scenario> scenarios, List<String> peers) throws IOException, InterruptedException {
+    public List<Program> programs(List<Scenario> scenarios, List<String> peers)
+            throws IOException, InterruptedException {
         if (scenarios.stream().anyMatch(Scenario::isReplay)) {
             new Capture(capture).write(MESSAGES);
         }

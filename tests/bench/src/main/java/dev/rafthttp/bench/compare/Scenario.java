@@ -20,26 +20,17 @@ public enum Scenario {
             "random-4k",
             "random 4 KiB with zstd, window 2,048",
             "throughput --size 4096 --random --count 200000 --window 2048 --warm-up 7"),
-    REPLAY(
-            "replay",
-            "captured stream with zstd, window 2,048",
-            "replay --count 100000 --window 2048 --warm-up 6"),
+    REPLAY("replay", "captured stream with zstd, window 2,048", "replay --count 100000 --window 2048 --warm-up 6"),
     REPLAY_100MBIT(
             "replay-100mbit",
             "captured stream with zstd over 100 Mbit/s",
             "replay --count 20000 --window 2048 --warm-up 6"),
-    PACED(
-            "paced",
-            "128 B at 2,000/s, all processes",
-            "paced --size 128 --rate 2000 --seconds 6 --warm-up 10"),
+    PACED("paced", "128 B at 2,000/s, all processes", "paced --size 128 --rate 2000 --seconds 6 --warm-up 10"),
     MIXED(
             "mixed",
             "heartbeats at 200/s beside 1 MiB MsgApp",
             "mixed --size 1048576 --rate 200 --count 5000 --window 32 --warm-up 7"),
-    PEERS(
-            "peers",
-            "256 peers in one process",
-            "peers --from 1 --to 256 --factor 256 --size 128 --warm-up 2");
+    PEERS("peers", "256 peers in one process", "peers --from 1 --to 256 --factor 256 --size 128 --warm-up 2");
 
     private final String label;
     private final String title;

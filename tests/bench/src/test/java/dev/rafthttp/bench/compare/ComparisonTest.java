@@ -2,7 +2,6 @@ package dev.rafthttp.bench.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.entry;
 
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.measure.Lines;
@@ -46,8 +45,7 @@ class ComparisonTest {
 
     @ParameterizedTest
     @CsvSource({
-        "THROUGHPUT_1M, rafthttp --transport rafthttp; go; tcp --transport tcp;"
-                + " no-checksums --peer-checksums=off",
+        "THROUGHPUT_1M, rafthttp --transport rafthttp; go; tcp --transport tcp;" + " no-checksums --peer-checksums=off",
         "RANDOM_4K, rafthttp --peer-compression=zstd; no-compression --peer-compression=off",
         "REPLAY_100MBIT, rafthttp --peer-compression=zstd; go; no-compression --peer-compression=off"
     })
@@ -125,8 +123,10 @@ class ComparisonTest {
                 .contains(
                         title + ": CPU µs per message | 60.00 | 80.00 | 0.75 × | 50.00 | 1.20 × |  |",
                         title + ": p50 µs | 22.00 | 40.00 | 0.55 × | 20.00 | 1.10 × |  |",
-                        title + " through two sidecars: CPU µs per message | 250 | 80.00 | 3.13 × | 50.00 | 5.00 × |  |",
-                        title + " through two sidecars: CPU µs per message of the sidecars alone | 200 |  |  |  |  |  |");
+                        title
+                                + " through two sidecars: CPU µs per message | 250 | 80.00 | 3.13 × | 50.00 | 5.00 × |  |",
+                        title
+                                + " through two sidecars: CPU µs per message of the sidecars alone | 200 |  |  |  |  |  |");
     }
 
     @Test

@@ -111,7 +111,9 @@ class KubeManifestsIT {
     @ParameterizedTest
     @MethodSource("all")
     void shouldStopTheNodeBeforeItsSidecar(KubeManifests manifests) {
-        assertThat(manifests.pod().getContainers()).extracting(Container::getName).containsExactly("node");
+        assertThat(manifests.pod().getContainers())
+                .extracting(Container::getName)
+                .containsExactly("node");
         assertThat(manifests.container("sidecar").getRestartPolicy()).isEqualTo("Always");
     }
 
@@ -141,7 +143,10 @@ class KubeManifestsIT {
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
         PrintStream err = new PrintStream(errors, true, StandardCharsets.UTF_8);
         Commands.run(new String[] {"sidecar"}, environment, System.out, err, List.of(new DryRun()));
-        return errors.toString(StandardCharsets.UTF_8).lines().filter(line -> !line.contains(": warning: ")).toList();
+        return errors.toString(StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> !line.contains(": warning: "))
+                .toList();
     }
 
     @ParameterizedTest

@@ -25,8 +25,7 @@ final class BatchedStream {
     }
 
     /** Sends the first batch of a new stream. */
-    static BatchedStream open(Subject subject, StreamKind kind)
-            throws IOException, BrokenRuleException {
+    static BatchedStream open(Subject subject, StreamKind kind) throws IOException, BrokenRuleException {
         BatchedStream stream = new BatchedStream(subject, kind);
         Response response = stream.ask(stream.first(), Checks.NOTHING);
         Checks.requireOffered(response, "batches");

@@ -27,8 +27,7 @@ final class Batches {
 
     /** What a case does with a stream that has been opened. */
     private interface Step {
-        void run(Subject subject, BatchedStream stream)
-                throws IOException, BrokenRuleException, InterruptedException;
+        void run(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException, InterruptedException;
     }
 
     static List<Case> all() {
@@ -226,8 +225,7 @@ final class Batches {
         expectNext(subject, mark);
     }
 
-    private static void continued(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void continued(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         BatchedStream stream = BatchedStream.open(subject, StreamKind.MSGAPP);
         RaftMessage whole = MsgAppFrames.expected(subject, 7, 10, 9).entry(MsgAppFrames.entry(11));
         stream.send(Frames.msgApp(whole.bytes()));
@@ -313,8 +311,7 @@ final class Batches {
         Checks.expect(stream.ask(stream.last(), Checks.NOTHING), 409, NO_STREAM);
     }
 
-    private static void negotiated(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void negotiated(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         BatchedStream stream = new BatchedStream(subject, MESSAGE);
         Response response = stream.ask(stream.first().with(Request.EXTENSIONS, "no-such"), Checks.NOTHING);
         Checks.requireOffered(response, "batches");

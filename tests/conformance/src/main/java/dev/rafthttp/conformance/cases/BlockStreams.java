@@ -163,8 +163,7 @@ final class BlockStreams {
                 Need.PUSH);
     }
 
-    private static void batched(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void batched(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         BatchedStream stream = new BatchedStream(subject, MESSAGE);
         Response first = stream.ask(stream.first().with(Request.EXTENSIONS, "crc32c"), Checks.NOTHING);
         Checks.requireOffered(first, "batches");

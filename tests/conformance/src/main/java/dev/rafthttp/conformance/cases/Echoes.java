@@ -111,8 +111,7 @@ final class Echoes {
         }
     }
 
-    private static void beside(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void beside(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (Feed msgApps = subject.feed(StreamKind.MSGAPP);
                 Feed messages = subject.feed(StreamKind.MESSAGE)) {
             echoed(subject);

@@ -109,8 +109,7 @@ final class Extensions {
     }
 
     /** Opens a stream with all these extensions, or skips the case. */
-    static PushedFeed open(Subject subject, StreamKind kind, Set<String> tokens)
-            throws IOException {
+    static PushedFeed open(Subject subject, StreamKind kind, Set<String> tokens) throws IOException {
         String offered = tokens.stream().sorted().collect(Collectors.joining(", "));
         PushedFeed feed = subject.pushedFeed(kind, subject.push(kind).with(Request.EXTENSIONS, offered));
         if (!inUse(feed.response()).containsAll(tokens)) {
@@ -120,8 +119,7 @@ final class Extensions {
         return feed;
     }
 
-    private static void quiet(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void quiet(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = open(subject, StreamKind.MSGAPP, Set.of("quiet"))) {
             Checks.expectNothingBefore(subject, feed, StreamKind.MSGAPP);
             feed.write(StreamKind.MSGAPP.linkHeartbeat());
@@ -140,8 +138,7 @@ final class Extensions {
         return feed;
     }
 
-    private static void listed(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void listed(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         openFull(subject, FULL_ACKS).close();
         try {
             full(subject, "no-such\r\n" + Request.EXTENSIONS + ": other,Full-Acks , third");
@@ -169,8 +166,7 @@ final class Extensions {
         }
     }
 
-    private static void acknowledged(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void acknowledged(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = openFull(subject, FULL_ACKS)) {
             for (int i = 1; i <= 20; i++) {
                 long mark = subject.nextMark();

@@ -85,8 +85,7 @@ final class Groups {
         }
     }
 
-    private static void repeated(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void repeated(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = Extensions.open(subject, MESSAGE, TOKENS)) {
             byte[] heartbeat =
                     RaftMessage.of(MessageType.MsgHeartbeat, FROM, TO).term(1).bytes();
@@ -99,8 +98,7 @@ final class Groups {
         }
     }
 
-    private static void appended(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void appended(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         try (PushedFeed feed = Extensions.open(subject, StreamKind.MSGAPP, TOKENS)) {
             byte[] entry = RaftMessage.entryOf(3, 11, new byte[] {1});
             for (byte[] frames : List.of(

@@ -73,8 +73,7 @@ final class MsgAppFrames {
                         "Raft gets it",
                         Checks.delivers(
                                 MSGAPP,
-                                subject -> subject.app(subject.nextMark())
-                                        .raw(RaftMessage.unknownField(7)))),
+                                subject -> subject.app(subject.nextMark()).raw(RaftMessage.unknownField(7)))),
                 Case.of(
                         "msgapp.gap",
                         Section.MESSAGES,

@@ -169,8 +169,7 @@ final class Posts {
         subject.takenBefore(mark);
     }
 
-    private static void digest(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void digest(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         byte[] other = subject.heartbeat(subject.nextMark()).bytes();
         long mark = subject.nextMark();
         byte[] message = subject.heartbeat(mark).bytes();

@@ -133,8 +133,7 @@ final class Sending {
         }
     }
 
-    private static void inBlocks(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void inBlocks(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         if (!subject.peer().switchToBlocks(subject.limit(PATIENCE))) {
             throw new NotOfferedException("blocks");
         }
@@ -166,7 +165,8 @@ final class Sending {
 
     private static void expectEqual(byte[] sent, byte[] read) throws BrokenRuleException {
         if (!RaftMessage.describe(sent).equals(RaftMessage.describe(read))) {
-            throw new BrokenRuleException("sent " + RaftMessage.describe(sent) + ", and the peer read " + RaftMessage.describe(read));
+            throw new BrokenRuleException(
+                    "sent " + RaftMessage.describe(sent) + ", and the peer read " + RaftMessage.describe(read));
         }
     }
 }

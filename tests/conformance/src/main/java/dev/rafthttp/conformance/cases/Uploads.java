@@ -211,8 +211,7 @@ final class Uploads {
         Checks.expect(upload.send(0), 204, "");
     }
 
-    private static void resumed(Upload upload)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void resumed(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
         beginWithPart(upload);
         Request late = upload.part(PART);
         upload.useMessage(upload.subject.ids().member(), upload.term);
@@ -221,8 +220,7 @@ final class Uploads {
         upload.finishFrom(PART);
     }
 
-    private static void overtaken(Upload upload)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void overtaken(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         try (HttpConnection second = upload.subject.connection()) {
             second.send(upload.part(PART));
@@ -233,8 +231,7 @@ final class Uploads {
         upload.finishFrom(2 * PART);
     }
 
-    private static void damaged(Upload upload)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void damaged(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         byte[] body = upload.body(0);
         body[PART / 2] ^= 1;
@@ -269,8 +266,7 @@ final class Uploads {
         Checks.expectNewStream(upload.subject, StreamKind.MESSAGE);
     }
 
-    private static void wrongDigest(Upload upload)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void wrongDigest(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         upload.sendFrom(0);
         Request completion = upload.completion().with("Repr-Digest", Upload.sha256(Checks.NOTHING));
@@ -278,8 +274,7 @@ final class Uploads {
         upload.begin(0);
     }
 
-    private static void repeated(Upload upload)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void repeated(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
         upload.begin(0);
         upload.finishFrom(0);
         Checks.expect(upload.untilDone(upload.completion()), 204, "");

@@ -77,7 +77,8 @@ public final class Fixture {
     private String value(String placeholder, Path folder) {
         String value = placeholder.equals("dir") ? folder.toString() : values.get(placeholder);
         if (value == null) {
-            throw new IllegalArgumentException("{" + placeholder + "} is not a placeholder: see docs/reference/conformance.md");
+            throw new IllegalArgumentException(
+                    "{" + placeholder + "} is not a placeholder: see docs/reference/conformance.md");
         }
         return value;
     }

@@ -100,10 +100,7 @@ public final class RaftMessage {
 
     /** An encoded varint field that {@code raftpb} does not define. */
     public static byte[] unknownField(int value) {
-        return UnknownFieldSet.newBuilder()
-                .mergeVarintField(100, value)
-                .build()
-                .toByteArray();
+        return UnknownFieldSet.newBuilder().mergeVarintField(100, value).build().toByteArray();
     }
 
     /** Whether Raft sends the type only to itself. */

@@ -21,17 +21,21 @@ class WireTest {
     void shouldCallTwoMessagesEqualWhenOneWritesZeros() {
         byte[] zeros = app().term(0).index(0).context(new byte[0]).bytes();
 
-        assertThat(RaftMessage.describe(zeros)).isEqualTo(RaftMessage.describe(app().bytes())).isEqualTo("type: MsgApp to: 2 from: 1");
+        assertThat(RaftMessage.describe(zeros))
+                .isEqualTo(RaftMessage.describe(app().bytes()))
+                .isEqualTo("type: MsgApp to: 2 from: 1");
     }
 
     @Test
     void shouldTellMessagesApartWhenOneHasAnotherEntryOrAnUnknownField() {
         String empty = RaftMessage.describe(app().entry(new byte[0]).bytes());
-        String full = RaftMessage.describe(app().entry(RaftMessage.entryOf(1, 1, DATA)).bytes());
+        String full = RaftMessage.describe(
+                app().entry(RaftMessage.entryOf(1, 1, DATA)).bytes());
         String unknown =
                 RaftMessage.describe(app().raw(RaftMessage.unknownField(7)).bytes());
 
-        assertThat(List.of(RaftMessage.describe(app().bytes()), empty, full, unknown)).doesNotHaveDuplicates();
+        assertThat(List.of(RaftMessage.describe(app().bytes()), empty, full, unknown))
+                .doesNotHaveDuplicates();
     }
 
     @Test

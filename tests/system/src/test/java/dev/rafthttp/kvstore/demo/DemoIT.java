@@ -83,9 +83,12 @@ class DemoIT {
     }
 
     private void assertTransportsAreClosed() {
-        assertThat(Pattern.compile("(?m)^member \\d at http://(.*):(\\d+)$").matcher(text()).results())
+        assertThat(Pattern.compile("(?m)^member \\d at http://(.*):(\\d+)$")
+                        .matcher(text())
+                        .results())
                 .hasSize(3)
-                .allSatisfy(url -> assertThatThrownBy(() -> new Socket(url.group(1), Integer.parseInt(url.group(2))).close())
+                .allSatisfy(url -> assertThatThrownBy(
+                                () -> new Socket(url.group(1), Integer.parseInt(url.group(2))).close())
                         .isInstanceOf(ConnectException.class));
     }
 

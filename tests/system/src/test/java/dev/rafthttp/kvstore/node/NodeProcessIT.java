@@ -219,11 +219,7 @@ class NodeProcessIT {
             KvNode node = process.node();
             state.append(String.format(
                     "%n%s: %s, term %d, leader %s, applied %d",
-                    name,
-                    node.isLeader() ? "leads" : "follows",
-                    node.term(),
-                    node.leader(),
-                    node.appliedIndex()));
+                    name, node.isLeader() ? "leads" : "follows", node.term(), node.leader(), node.appliedIndex()));
         });
         return state.append(System.lineSeparator()).toString();
     }

@@ -92,7 +92,11 @@ abstract class RaftStoreChecks {
 
         assertThat(report)
                 .contains(
-                        "passed    order", "passed    reconnect", "passed    peers", "passed    removal", ", 0 failed,");
+                        "passed    order",
+                        "passed    reconnect",
+                        "passed    peers",
+                        "passed    removal",
+                        ", 0 failed,");
         assertThat(tried.awaitEnd()).isEqualTo(REMOVED);
     }
 
@@ -129,7 +133,8 @@ abstract class RaftStoreChecks {
 
         System.out.println("rolling restart of " + program.getFileName() + ": " + writers);
         for (RaftMember member : members) {
-            JsonObject keys = JsonParser.parseString(member.get("GET", "/kv/", "")).getAsJsonObject();
+            JsonObject keys =
+                    JsonParser.parseString(member.get("GET", "/kv/", "")).getAsJsonObject();
             assertThat(writers.acknowledged()).allMatch(keys::has);
         }
     }

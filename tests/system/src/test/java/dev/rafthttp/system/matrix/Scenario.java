@@ -197,7 +197,9 @@ final class Scenario {
     private void awaitStreams() {
         List<List<Envelope>> probes = new ArrayList<>();
         eventually(() -> {
-            assertThat(STREAMS).as("%s", sender.status()).allMatch(lane -> lane(lane).attached());
+            assertThat(STREAMS)
+                    .as("%s", sender.status())
+                    .allMatch(lane -> lane(lane).attached());
             if (probes.stream().noneMatch(this::haveArrived)) {
                 long group = groups.get(0);
                 probes.add(List.of(send(group, MsgApp, noise(1)), send(group, MsgHeartbeat, noise(0))));
@@ -217,8 +219,9 @@ final class Scenario {
     }
 
     private boolean expectsChecksums() {
-        return isPush && (asksForChecksums(sender, sender.dialsTls())
-                || asksForChecksums(receiver, receiver.listensWithTls()));
+        return isPush
+                && (asksForChecksums(sender, sender.dialsTls())
+                        || asksForChecksums(receiver, receiver.listensWithTls()));
     }
 
     private static boolean asksForChecksums(Member member, boolean hasTls) {

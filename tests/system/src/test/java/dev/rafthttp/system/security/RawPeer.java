@@ -42,7 +42,9 @@ record RawPeer(MemberId id, URI url, SSLContext tls, String version) {
         body.writeBytes(chunk);
         body.writeBytes(ascii("\n0\n\n"));
         return send(
-                methodAndTarget, "Content-Type: application/octet-stream\nTransfer-Encoding: chunked", body.toByteArray());
+                methodAndTarget,
+                "Content-Type: application/octet-stream\nTransfer-Encoding: chunked",
+                body.toByteArray());
     }
 
     private Response send(String methodAndTarget, String headers, byte[] body) {
@@ -53,7 +55,8 @@ record RawPeer(MemberId id, URI url, SSLContext tls, String version) {
         try (Socket socket = connect()) {
             try {
                 request.writeTo(socket.getOutputStream());
-                return read(new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1)));
+                return read(new BufferedReader(
+                        new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1)));
             } catch (SSLException | SocketException e) {
                 return new Response(DISCONNECTED, "");
             }

@@ -12,8 +12,6 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.config.TransportSettings;
-import dev.rafthttp.testkit.FreeUrls;
-import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -26,6 +24,8 @@ import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.support.TlsContexts;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
@@ -169,9 +169,11 @@ class SecuritySettingsIT {
     }
 
     static Stream<Arguments> violations() {
-        return hostsAndWays().map(Arguments::get).flatMap(pair -> Stream.of(Client.values())
-                .filter(((Host) pair[0])::mustReject)
-                .map(client -> Arguments.of(pair[0], pair[1], client)));
+        return hostsAndWays()
+                .map(Arguments::get)
+                .flatMap(pair -> Stream.of(Client.values())
+                        .filter(((Host) pair[0])::mustReject)
+                        .map(client -> Arguments.of(pair[0], pair[1], client)));
     }
 
     static Stream<Arguments> openWays() {
@@ -230,7 +232,8 @@ class SecuritySettingsIT {
             mutual.addPeer(B, plain.urls(), Dialect.ETCD);
 
             await().atMost(PATIENCE)
-                    .until(() -> log.warnings().stream().anyMatch(line -> line.contains("cannot present a certificate")));
+                    .until(() ->
+                            log.warnings().stream().anyMatch(line -> line.contains("cannot present a certificate")));
             assertThat(plain.status().peers().get(0).lanes().values()).noneMatch(lane -> lane.attached());
         }
     }
@@ -240,7 +243,8 @@ class SecuritySettingsIT {
         PeerTls serverOnly = PeerTls.of(own.certFile(), own.keyFile());
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
 
-        assertThatThrownBy(() -> builder.tls(serverOnly.refusingRevoked(strict.crlFile().orElseThrow())))
+        assertThatThrownBy(() ->
+                        builder.tls(serverOnly.refusingRevoked(strict.crlFile().orElseThrow())))
                 .hasMessageContaining("peers that dial need no certificate");
         assertThatThrownBy(() -> builder.tls(serverOnly.boundBy(MemberBinding.byName("CN={id}"))))
                 .hasMessageContaining("peers that dial need no certificate");
@@ -264,8 +268,10 @@ class SecuritySettingsIT {
                 .setCommit(index)
                 .setContext(ByteString.copyFrom(new byte[padding]));
         if (way == Way.SNAPSHOT || way == Way.UPLOAD) {
-            SnapshotMetadata.Builder metadata = SnapshotMetadata.newBuilder().setTerm(1).setIndex(index);
-            message.setType(MessageType.MsgSnap).setSnapshot(Snapshot.newBuilder().setMetadata(metadata));
+            SnapshotMetadata.Builder metadata =
+                    SnapshotMetadata.newBuilder().setTerm(1).setIndex(index);
+            message.setType(MessageType.MsgSnap)
+                    .setSnapshot(Snapshot.newBuilder().setMetadata(metadata));
         }
         return message.build();
     }
@@ -307,7 +313,8 @@ class SecuritySettingsIT {
     }
 
     private JettyRaftTransport started(JettyRaftTransport.Builder builder) throws IOException {
-        JettyRaftTransport transport = builder.snapshots(new FileSnapshotStore(Files.createTempDirectory(directory, "a")))
+        JettyRaftTransport transport = builder.snapshots(
+                        new FileSnapshotStore(Files.createTempDirectory(directory, "a")))
                 .build(raft);
         running.push(transport);
         transport.start();

@@ -48,8 +48,8 @@ enum Way {
                     .putLong(bytes.length)
                     .array();
             String name = "1-" + message.getSnapshot().getMetadata().getIndex();
-            RawPeer.Response offer =
-                    peer.request("POST /raft/snapshot/uploads", PARTIAL + "?0\nX-Rafthttp-Snapshot: " + name, new byte[0]);
+            RawPeer.Response offer = peer.request(
+                    "POST /raft/snapshot/uploads", PARTIAL + "?0\nX-Rafthttp-Snapshot: " + name, new byte[0]);
             if (offer.status() != 201) {
                 return offer.status();
             }
@@ -85,7 +85,8 @@ enum Way {
     private static String crc32c(byte[] content) {
         CRC32C crc = new CRC32C();
         crc.update(content);
-        byte[] digest = ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array();
+        byte[] digest =
+                ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array();
         return "crc32c=:" + Base64.getEncoder().encodeToString(digest) + ":";
     }
 
