@@ -39,7 +39,7 @@ public interface PeerListener {
     default void sent(Lane lane, MessageType type, int messages, long bytes) {}
 
     /**
-     * Messages came from the peer, and were given to Raft or to the queue of proposals.
+     * Messages came from the peer, and were given to Raft or to a backlog in front of it.
      *
      * @param messages how many there were, 1 or more, all of this type
      * @param bytes the size of their frames or of the post

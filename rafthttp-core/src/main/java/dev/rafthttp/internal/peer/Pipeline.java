@@ -42,7 +42,7 @@ final class Pipeline {
 
     Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerStats stats) {
         this.queue = new SendQueue(
-                config.capacities().pipelineQueue(), config.limits().queueBytes(), true, clock, evicted -> {
+                config.capacities().pipelineQueue(), config.limits().queueBytes(), true, clock::nanoTime, evicted -> {
                     throw new AssertionError("groups have no pipeline");
                 });
         this.maxInFlight = config.capacities().pipelineInFlight();

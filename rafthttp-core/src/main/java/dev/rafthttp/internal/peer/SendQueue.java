@@ -5,7 +5,6 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.support.FairQueue;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
@@ -18,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -106,8 +106,9 @@ final class SendQueue {
      * @param reserveForUrgent whether bulk leaves a quarter of the bounds free
      * @param evicted gets the messages of groups that are dropped to make space, on the offering thread
      */
-    SendQueue(int maxMessages, long maxBytes, boolean reserveForUrgent, Clock clock, Consumer<Envelope> evicted) {
-        this.groups = new FairQueue(maxMessages, maxBytes, clock::nanoTime);
+    SendQueue(
+            int maxMessages, long maxBytes, boolean reserveForUrgent, LongSupplier clock, Consumer<Envelope> evicted) {
+        this.groups = new FairQueue(maxMessages, maxBytes, clock);
         this.evicted = evicted;
         this.maxMessages = maxMessages;
         this.maxBytes = maxBytes;

@@ -87,7 +87,7 @@ final class StreamWriter {
                 config.capacities().queueMessages(),
                 config.limits().queueBytes(),
                 type == StreamType.MESSAGE,
-                clock,
+                clock::nanoTime,
                 evicted -> stats.dropped(lane, evicted.group(), evicted.message(), DropReason.QUEUE_FULL));
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);

@@ -363,7 +363,7 @@ public class PeerStats {
     // Messages and streams from the peer.
 
     /**
-     * Messages of the peer were given to Raft or to the queue of proposals.
+     * Messages of the peer were given to Raft or to a backlog in front of it.
      *
      * @param messages how many there were, all of this type
      * @param bytes the size of their frames or of the post

@@ -6,7 +6,6 @@ import static dev.rafthttp.fixture.TestMessages.proposal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -336,7 +335,7 @@ class SendQueueTest {
     }
 
     static SendQueue queueOf(int maxMessages, long maxBytes, boolean reserveForUrgent) {
-        return new SendQueue(maxMessages, maxBytes, reserveForUrgent, new PeerFixture().scheduler, evicted -> {
+        return new SendQueue(maxMessages, maxBytes, reserveForUrgent, () -> 0, evicted -> {
             throw new AssertionError(evicted);
         });
     }
