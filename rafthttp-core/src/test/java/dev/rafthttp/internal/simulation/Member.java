@@ -50,6 +50,9 @@ final class Member implements RaftCallback {
     /** When Raft was told that a peer is unreachable. */
     final List<Long> unreachable = new ArrayList<>();
 
+    /** The peers that were reported as unreachable. */
+    final Set<MemberId> unreachablePeers = new TreeSet<>();
+
     /** The groups that were told of drops. */
     final Set<Long> droppedGroups = new TreeSet<>();
 
@@ -196,6 +199,7 @@ final class Member implements RaftCallback {
     @Override
     public void reportUnreachable(MemberId peer) {
         unreachable.add(world.now());
+        unreachablePeers.add(peer);
     }
 
     @Override

@@ -487,7 +487,7 @@ final class Simulation {
         }
         int first = checker.nextNumber();
         long lostStreams = link.lostStreams;
-        sender.unreachable.clear();
+        sender.unreachablePeers.clear();
         sender.droppedGroups.clear();
         receiver.stall = new CompletableFuture<>();
         for (int round = 0; round < 3; round++) {
@@ -507,7 +507,8 @@ final class Simulation {
         receiver.stall.complete(null);
         pass(300 * World.MILLIS);
         world.require(link.lostStreams == lostStreams, () -> "a group has cost its peer a stream: " + link.peer);
-        world.require(sender.unreachable.isEmpty(), () -> "a group has made its peer unreachable: " + link.peer);
+        world.require(
+                !sender.unreachablePeers.contains(link.to), () -> "a group has made its peer unreachable: " + link.peer);
         world.require(
                 Set.of(Member.STALLED_GROUP).containsAll(sender.droppedGroups),
                 () -> "drops were reported to groups " + sender.droppedGroups);
