@@ -47,6 +47,9 @@
                 <fileset>
                   <directory>${project.build.directory}/rafthttp</directory>
                 </fileset>
+                <fileset>
+                  <directory>${project.build.directory}/native</directory>
+                </fileset>
               </filesets>
             </configuration>
           </execution>
@@ -74,6 +77,21 @@
               <includes>META-INF/LICENSE*,META-INF/NOTICE*,META-INF/resources/webjars/*/*/LICENSE</includes>
               <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
               <outputDirectory>${project.build.directory}/licenses</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- So that nothing has to be unpacked at run time. -->
+            <id>native</id>
+            <phase>package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>zstd-jni</includeArtifactIds>
+              <includes>linux/amd64/*,linux/aarch64/*,linux/ppc64le/*,linux/s390x/*,darwin/*/*</includes>
+              <outputDirectory>${project.build.directory}/native</outputDirectory>
+              <!-- The shared markers would say that the licenses' execution has unpacked this jar. -->
+              <markersDirectory>${project.build.directory}/native/markers</markersDirectory>
             </configuration>
           </execution>
         </executions>

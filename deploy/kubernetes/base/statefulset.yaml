@@ -121,7 +121,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/rafthttp
-            # With compression, zstd unpacks its native library there.
+            # Only for the JVM's diagnostic tools.
             - name: sidecar-tmp
               mountPath: /tmp
       containers:

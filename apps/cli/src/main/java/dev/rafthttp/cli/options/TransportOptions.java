@@ -148,8 +148,12 @@ public final class TransportOptions {
     }
 
     private Optional<Compression> loadCompression() {
+        if (compression == Codec.NONE) {
+            return Optional.empty();
+        }
+        BundledZstd.select();
         try {
-            return compression == Codec.ZSTD ? Optional.of(new ZstdCompression()) : Optional.empty();
+            return Optional.of(new ZstdCompression());
         } catch (IllegalStateException e) {
             throw OptionException.because(COMPRESSION, "zstd", e.getMessage());
         }

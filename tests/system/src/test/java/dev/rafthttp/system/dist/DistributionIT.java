@@ -1,13 +1,17 @@
 package dev.rafthttp.system.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Command.Result;
+import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -160,13 +164,42 @@ class DistributionIT {
                 .containsPattern(
                         "dev\\.rafthttp\\.internal\\.codec\\.MessageDecoder source: shared objects file \\(top\\)");
 
+        byte[] damaged = Files.readAllBytes(archive);
+        Arrays.fill(damaged, damaged.length / 8, damaged.length / 2, (byte) 0);
         Files.delete(archive);
+        Files.write(archive, damaged);
+
+        assertThat(runWith(Map.of(), program, decode))
+                .as("with a damaged archive")
+                .isEqualTo(result);
+
         Files.writeString(archive, "of another Java");
 
         assertThat(runWith(Map.of(), program, decode))
                 .as("with an archive that is of no use")
                 .isEqualTo(result);
         Files.delete(archive);
+    }
+
+    @Test
+    void shouldStartWithZstdWhenThereIsNoTemporaryDirectory() throws Exception {
+        Command sidecar = Command.of(
+                        home.resolve("bin/rafthttp"),
+                        "sidecar",
+                        "--name=a",
+                        "--initial-cluster=a=" + FreeUrls.next(),
+                        "--listen-node=" + FreeUrls.next(),
+                        "--state-dir=" + folder.resolve("state"),
+                        "--snapshot-dir=" + folder.resolve("snapshots"),
+                        "--peer-compression=zstd")
+                .env("JAVA_OPTS", "-Xshare:auto -XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + folder.resolve("absent"));
+
+        try (ChildProcess running = sidecar.start(folder.resolve("zstd.log"))) {
+            await().until(() -> running.output().contains("for its node at")
+                    || !running.process().isAlive());
+
+            assertThat(running.output()).contains("for its node at");
+        }
     }
 
     /** A JDK whose java only notes what it is started with. */
