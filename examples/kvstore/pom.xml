@@ -109,6 +109,7 @@
         <configuration>
           <skipTests>${skipUnitTests}</skipTests>
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
       </plugin>
       <plugin>
