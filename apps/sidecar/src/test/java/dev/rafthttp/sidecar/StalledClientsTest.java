@@ -117,7 +117,7 @@ class StalledClientsTest extends SidecarFixture {
         assertThat(Thread.getAllStackTraces().values().stream()
                         .flatMap(Arrays::stream)
                         .map(StackTraceElement::getClassName))
-                .noneMatch(name -> name.endsWith(".PostedSnapshot") || name.endsWith(".SnapshotDataPump"));
+                .noneMatch(name -> name.endsWith(".BodySource") || name.endsWith(".Spool"));
     }
 
     @Test
