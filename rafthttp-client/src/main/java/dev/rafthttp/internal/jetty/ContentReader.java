@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class ContentReader {
     /**
      * How many bytes the selector's thread reads in a row. Measured: a larger bound delays heartbeats beside large
-     * messages, and is not faster; docs/design/benchmarks.md.
+     * messages, and is not faster.
      */
     public static final int TURN_BYTES = 128 << 10;
 
