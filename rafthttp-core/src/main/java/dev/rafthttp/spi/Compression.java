@@ -7,6 +7,8 @@ import java.nio.ByteBuffer;
  * An algorithm that compresses streams and snapshots between two members. {@code rafthttp-zstd} has the one that the protocol
  * defines. Any thread; each compressor and decompressor is used by one thread at a time, and is not closed during a call.
  *
+ * <p>The transport holds no lock during a call.
+ *
  * <p>The buffers may be direct or on the heap, and input may be read-only. Each call advances their positions.
  */
 public interface Compression {

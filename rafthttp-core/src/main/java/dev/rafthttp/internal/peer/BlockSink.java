@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Wraps each piece of a stream into a block, and writes that to the stream's real sink. No piece waits for another. A large one is
  * compressed on the executor, because the caller is Raft's thread or one that all lanes share.
  *
- * <p>One write at a time. Any thread may close it; the compressor is freed by whoever uses it last.
+ * <p>One write at a time. Any thread may close it; the compressor is freed by whoever uses it last. It is the
+ * user's code, so it is never called under the lock.
  */
 final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
     private final StreamSink sink;
@@ -93,11 +94,13 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
         try {
             return encoder.encode(piece, true);
         } finally {
+            boolean isLastUser;
             synchronized (this) {
                 isEncoding = false;
-                if (closed) {
-                    encoder.close();
-                }
+                isLastUser = closed;
+            }
+            if (isLastUser) {
+                encoder.close();
             }
         }
     }
@@ -125,10 +128,14 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
         sink.close(cause);
     }
 
-    private synchronized void free() {
-        if (!closed && !isEncoding) {
+    private void free() {
+        boolean isLastUser;
+        synchronized (this) {
+            isLastUser = !closed && !isEncoding;
+            closed = true;
+        }
+        if (isLastUser) {
             encoder.close();
         }
-        closed = true;
     }
 }
