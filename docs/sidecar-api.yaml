@@ -559,7 +559,7 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     ImpossiblePeer:
-      description: The member is the sidecar's own, has been removed (which is for good), or would be both a peer and removed.
+      description: The member is the sidecar's own, has been removed (which is for good), would be both a peer and removed, or has etcd's dialect although `--peer-checksums` is `on`.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}

@@ -1,6 +1,6 @@
 package dev.rafthttp;
 
-/** The versions of this member and the peer cannot work together (412). */
+/** This member and the peer cannot work together: incompatible versions, dialects or checksum support. */
 public final class IncompatibleVersionException extends RaftTransportException {
 
     public IncompatibleVersionException(String message) {

@@ -107,6 +107,7 @@ public interface RaftTransport extends AutoCloseable {
      *
      * @param dialect decides which of the two members dials the streams. If the members do not agree, all messages are
      *     posted
+     * @throws IllegalArgumentException also if the dialect is etcd's and checksums are {@link Checksums#ON}
      */
     void addPeer(MemberId id, List<URI> urls, Dialect dialect);
 

@@ -344,6 +344,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /**
          * When streams to and from {@link Dialect#PUSH} peers carry a CRC32C over each write. A mismatch closes the
          * stream before a damaged byte reaches Raft. Default {@link Checksums#AUTO}: where there is no TLS.
+         * {@link Checksums#ON} requires them on every path, and cannot be combined with {@link Dialect#ETCD}.
          */
         public Builder checksums(Checksums when) {
             checksums = requireNonNull(when, "when");
@@ -495,6 +496,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     tlsFiles == null || tlsContext == null,
                     "both TLS files and an SSLContext are set: expected only one of them");
+            check(
+                    checksums != Checksums.ON || peerDialect != Dialect.ETCD,
+                    "checksums are on, but the peers have etcd's dialect, which has none");
             HeapLimits limits = limits();
             ReceiveBudget budget = receiveBudget != null ? receiveBudget : new ReceiveBudget(limits.receiveBytes());
             TransportRuntime runtime =

@@ -60,7 +60,7 @@ class UplinkEncodingIT {
 
     @ParameterizedTest
     @EnumSource(Checksums.class)
-    void shouldGiveAPostAChecksumWhenChecksumsAreNotOff(Checksums checksums) {
+    void shouldGiveAPostAChecksumWhateverTheSetting(Checksums checksums) {
         ScriptedOrigin otherRelay = keep(new ScriptedOrigin());
         relay(B, uplinkOfB, otherRelay.url(), Relays.freeUrl(), new PeerEncoding(checksums, Optional.empty()));
 
@@ -77,7 +77,7 @@ class UplinkEncodingIT {
                         .lines()
                         .filter(line -> line.startsWith("Content-Digest"))
                         .toList())
-                .isEqualTo(checksums == Checksums.OFF ? List.of() : List.of(DIGEST));
+                .containsExactly(DIGEST);
         assertThat(next.bytes(POST.length)).isEqualTo(POST);
     }
 

@@ -106,6 +106,7 @@ public final class Sidecar implements Service {
                 options.member(),
                 cluster.id(),
                 cluster.dialect(),
+                options.transport().encoding().checksums(),
                 removed,
                 cluster.peers(),
                 folders.take(Directories.STATE_DIR, options.storage().stateDir())));

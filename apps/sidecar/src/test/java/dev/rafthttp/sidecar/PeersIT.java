@@ -1,11 +1,14 @@
 package dev.rafthttp.sidecar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.state.ChangesFile;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -51,6 +54,32 @@ class PeersIT extends SidecarFixture {
     private void assertSet(JsonObject all, List<String> members, List<String> removed) {
         assertThat(ids(all.getAsJsonArray("peers"))).isEqualTo(members);
         assertThat(ids(all.getAsJsonArray("removed"))).isEqualTo(removed);
+    }
+
+    @Test
+    void shouldRejectEtcdsDialectWhenChecksumsAreOn() throws Exception {
+        SidecarOptions usual = Sidecars.options(
+                Sidecars.A, peerA, Sidecars.B, peerB, nodeA, folder, Optional.empty(), Optional.empty());
+        SidecarOptions strict =
+                usual.withTransport(usual.transport().withEncoding(new PeerEncoding(Checksums.ON, Optional.empty())));
+        String etcd = "{\"urls\":[\"" + peerB + "\"],\"dialect\":\"etcd\"}";
+        String error = "--peer-checksums is on";
+        Sidecar first = start(strict);
+
+        for (HttpResponse<String> response :
+                List.of(put(one("c"), etcd), put(peers, "{\"peers\":{\"c\":" + etcd + "},\"removed\":[]}"))) {
+            assertThat(response.statusCode()).isEqualTo(409);
+            assertThat(response.body()).contains(error);
+        }
+        first.close();
+
+        Sidecar second = start(usual);
+        assertSet(json(get(peers)), List.of("b"), List.of());
+        put(one("c"), etcd);
+        second.close();
+        assertThatThrownBy(() -> start(strict))
+                .hasMessageContaining("peers.json")
+                .hasMessageContaining(error);
     }
 
     @Test

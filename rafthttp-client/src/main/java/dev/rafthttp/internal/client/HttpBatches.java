@@ -1,7 +1,9 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
@@ -19,6 +21,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -42,10 +45,19 @@ final class HttpBatches implements BatchSender.Transport {
     private final StreamType type;
     private final URI url;
     private final Extensions offer;
+    private final Checksums checksums;
     private final String id = UUID.randomUUID().toString();
 
-    HttpBatches(HttpClient http, RequestHeaders headers, Peer peer, StreamType type, URI url, Extensions offer) {
+    HttpBatches(
+            HttpClient http,
+            RequestHeaders headers,
+            Peer peer,
+            StreamType type,
+            URI url,
+            Extensions offer,
+            Checksums checksums) {
         this.offer = offer;
+        this.checksums = checksums;
         this.http = http;
         this.headers = headers;
         this.peer = peer;
@@ -104,9 +116,16 @@ final class HttpBatches implements BatchSender.Transport {
         Response response = result.getResponse();
         if (result.isSucceeded() && isAccepted(response)) {
             if (batch.position() == Batch.Position.FIRST) {
+                Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
+                Optional<RaftTransportException> unprotected =
+                        ResponseErrors.ofExtensions(checksums, peer.id(), url, agreed);
+                if (unprotected.isPresent()) {
+                    outcome.refused(unprotected.get());
+                    return;
+                }
                 ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
-                outcome.negotiated(offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token)));
+                outcome.negotiated(agreed);
             }
             try {
                 accepted(response, Acknowledgement.decodeGroups(body), outcome);

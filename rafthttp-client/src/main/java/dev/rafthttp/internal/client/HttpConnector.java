@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.client.connector.ClientTls;
@@ -34,8 +35,9 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
 
     @Override
     public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
-        return new BatchSender(
-                environment, peer, type, new HttpBatches(http, headers, peer, type, url, offer(url)), listener);
+        Checksums checksums = environment.config().checksums();
+        HttpBatches batches = new HttpBatches(http, headers, peer, type, url, offer(url), checksums);
+        return new BatchSender(environment, peer, type, batches, listener);
     }
 
     private Extensions offer(URI url) {

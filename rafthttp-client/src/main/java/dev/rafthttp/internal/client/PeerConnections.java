@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
@@ -42,7 +41,7 @@ final class PeerConnections {
                 http,
                 headers,
                 id,
-                dialect == Dialect.PUSH && environment.config().checksums() != Checksums.OFF,
+                dialect == Dialect.PUSH,
                 () -> peer().stats().detector().closeNanos(readNanos));
         peer = new Peer(environment, id, urls, dialect, remote, poster);
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);

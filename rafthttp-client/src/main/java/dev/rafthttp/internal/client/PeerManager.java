@@ -237,8 +237,8 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
             throw new IllegalArgumentException("member " + id + " is this member itself, not a peer");
         }
         PeerUrls.check(urls);
+        checkChecksums(id, dialect);
         if (!isKept(id, remote)) {
-            warnIfUnprotected(id, dialect);
             PeerConnections added = new PeerConnections(
                     environment, http.jetty(), headers, snapshotScheduler, id, urls, dialect, remote);
             begin(added, insert(added));
@@ -246,11 +246,12 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     }
 
     /** A relay is exempt: it always has etcd's dialect towards its own member, and the setting is for its uplinks. */
-    private void warnIfUnprotected(MemberId id, Dialect dialect) {
+    private void checkChecksums(MemberId id, Dialect dialect) {
         if (dialect == Dialect.ETCD
                 && config.checksums() == Checksums.ON
                 && environment.coupler().equals(StreamCoupler.NONE)) {
-            LOG.warn("peer {} has etcd's dialect, which has no checksums, although they are set to on", id);
+            throw new IllegalArgumentException(
+                    "checksums are on, but peer " + id + " has etcd's dialect, which has none");
         }
     }
 

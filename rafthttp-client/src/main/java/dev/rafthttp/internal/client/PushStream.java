@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
@@ -18,6 +19,7 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +51,7 @@ final class PushStream implements DialledStream, StreamSink {
     private final StreamType type;
     private final URI url;
     private final Extensions offer;
+    private final Checksums checksums;
     private final Listener listener;
     private final LongFunction<StreamTrial> trial;
     private final ResponseText refusal = new ResponseText();
@@ -80,6 +83,7 @@ final class PushStream implements DialledStream, StreamSink {
             Extensions offer,
             Listener listener) {
         this.offer = offer;
+        this.checksums = environment.config().checksums();
         this.cluster = headers.cluster();
         this.peer = peer;
         this.type = type;
@@ -178,6 +182,11 @@ final class PushStream implements DialledStream, StreamSink {
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());
         Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));
+        Optional<RaftTransportException> unprotected = ResponseErrors.ofExtensions(checksums, peer.id(), url, agreed);
+        if (unprotected.isPresent()) {
+            close(unprotected.get());
+            return;
+        }
         peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
         OutboundStream stream = peer.attach(type, this, agreed);
         attached = stream;

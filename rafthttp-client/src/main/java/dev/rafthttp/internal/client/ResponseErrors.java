@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.FrameTooLargeException;
@@ -10,6 +11,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
@@ -91,6 +93,16 @@ final class ResponseErrors {
         RaftTransportException refusal = of(asked, ours, peer, url, response.getStatus(), response.getHeaders(), body);
         refusal.initCause(new RefusalResponse(response.getStatus(), headers(response), body));
         return refusal;
+    }
+
+    /** The error of a stream that was accepted without checksums although they are required; otherwise empty. */
+    static Optional<RaftTransportException> ofExtensions(
+            Checksums checksums, MemberId peer, URI url, Extensions agreed) {
+        if (checksums != Checksums.ON || agreed.hasChecksums()) {
+            return Optional.empty();
+        }
+        return Optional.of(new IncompatibleVersionException(
+                "checksums are on, but peer " + peer + " at " + url + " accepted the stream without them"));
     }
 
     /** Whether a response has the status of a success, and comes from a member of our cluster. */

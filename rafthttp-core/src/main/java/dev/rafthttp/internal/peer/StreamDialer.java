@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
@@ -432,7 +433,7 @@ final class StreamDialer {
             prefersBatches = false;
         }
         Blocked first = attempt.blocked;
-        if (first == null || isMembersReason) {
+        if (first == null || isMembersReason || cause instanceof IncompatibleVersionException) {
             dialFailed(attempt, cause, took);
         } else {
             dialFailed(attempt, first.cause, first.tookNanos);

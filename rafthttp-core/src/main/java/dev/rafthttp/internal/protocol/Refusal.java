@@ -29,6 +29,7 @@ public enum Refusal {
     CLUSTER_ID_MISMATCH(412, "cluster ID mismatch", Meaning.OTHER_CLUSTER),
     TO_FIELD_MISMATCH(412, "to field mismatch", Meaning.OTHER_MEMBER),
     DIALECT_MISMATCH(412, "dialect mismatch", Meaning.OTHER_DIALECT),
+    CHECKSUMS_REQUIRED(412, "checksums required"),
     // WIRE: not 403, which to etcd means removed. No meaning of its own: a changed URL or certificate soon puts it
     // right.
     CERTIFICATE_MISMATCH(412, "certificate of another member"),

@@ -98,12 +98,19 @@ public final class UploadHeaders {
         return crc32c(Part.of("", 0, body).crc32c());
     }
 
+    /** Whether {@link #CONTENT_DIGEST} names a CRC32C, which {@link #isDamaged} then verifies. */
+    public boolean hasChecksum() {
+        return contentDigest().contains("crc32c");
+    }
+
+    private String contentDigest() {
+        return Objects.requireNonNullElse(header.apply(CONTENT_DIGEST), "");
+    }
+
     /** Whether a body has a CRC32C in {@link #CONTENT_DIGEST} that is not its own. Other algorithms are ignored. */
     public boolean isDamaged(List<ByteBuffer> body) {
-        String value = header.apply(CONTENT_DIGEST);
-        return value != null
-                && value.contains("crc32c")
-                && !(CRC32C.matcher(value).matches()
+        return hasChecksum()
+                && !(CRC32C.matcher(contentDigest()).matches()
                         && checksum() == Part.of("", 0, body).crc32c());
     }
 

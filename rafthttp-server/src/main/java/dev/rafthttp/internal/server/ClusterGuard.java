@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import static dev.rafthttp.internal.util.LogText.quoted;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -20,6 +21,7 @@ import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.protocol.RemovalCheck;
 import dev.rafthttp.internal.server.connector.ClientTrust;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
+import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
@@ -253,6 +255,13 @@ final class ClusterGuard {
         }
     }
 
+    /** Rejects a stream or post without checksums if they are required. A relay's etcd side cannot have any. */
+    void checkChecksums(Peer peer, boolean hasChecksums) throws RefusedException {
+        if (!hasChecksums && config.checksums() == Checksums.ON && peer.dialect() == Dialect.PUSH) {
+            throw new RefusedException(Refusal.CHECKSUMS_REQUIRED, "checksums are on, but the request has none");
+        }
+    }
+
     /** Refuses a sender while another process, which uses the same member ID, has the peer's streams. */
     void checkNotDuplicate(Peer peer, StreamType type, Direction direction, HttpServletRequest request)
             throws RefusedException {
@@ -360,6 +369,7 @@ final class ClusterGuard {
      */
     Peer checkMessage(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
         Peer sender = senderOf(m, named, request);
+        checkChecksums(sender, new UploadHeaders(request::getHeader).hasChecksum());
         return check(m, sender, sender.checkPost(m));
     }
 

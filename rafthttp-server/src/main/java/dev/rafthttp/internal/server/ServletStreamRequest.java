@@ -2,6 +2,7 @@ package dev.rafthttp.internal.server;
 
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.DialNumber;
@@ -140,10 +141,15 @@ final class ServletStreamRequest implements StreamRequest {
     }
 
     private Extensions extensions() {
+        return extensions(environment.config(), core);
+    }
+
+    /** The extensions that this member selects from those that a request offers. */
+    static Extensions extensions(TransportConfig config, Request request) {
         return Extensions.pick(
-                environment.config(),
-                connection.isSecure(),
-                token -> core.getHeaders().contains(Protocol.EXTENSIONS, token));
+                config,
+                request.getConnectionMetaData().isSecure(),
+                token -> request.getHeaders().contains(Protocol.EXTENSIONS, token));
     }
 
     private void announce(Extensions extensions) {

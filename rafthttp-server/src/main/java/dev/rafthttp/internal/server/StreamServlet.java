@@ -6,6 +6,7 @@ import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
+import dev.rafthttp.internal.peer.Extensions;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -76,6 +77,9 @@ final class StreamServlet extends HttpServlet {
                 return;
             }
             guard.checkNotDuplicate(peer, spec.type, spec.direction, request);
+            Extensions extensions =
+                    ServletStreamRequest.extensions(config, ServletContextRequest.getServletContextRequest(request));
+            guard.checkChecksums(peer, extensions.hasChecksums());
             peer.stats().versionAnnounced(version);
             couple(
                     peer,

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.internal.codec.BlockEncoder;
@@ -82,11 +83,42 @@ class ChecksumTest {
                 .anyMatch(line -> line.contains("member \"" + peer.id()) && line.contains("altered on their way")));
     }
 
+    @Test
+    void shouldRejectStreamsBatchesAndPostsWithoutChecksumsWhenTheyAreOn() throws IOException {
+        byte[] body = frames.message(1).toByteArray();
+        try (ReceivingMember strict = new ReceivingMember(builder -> builder.checksums(Checksums.ON));
+                ScriptedPeer peer = new ScriptedPeer(strict.url())) {
+            peer.send(Request.stream(StreamType.MESSAGE).bytes());
+            assertThat(peer.readHeaders().status()).isEqualTo(412);
+            assertThat(openBatches(strict, Protocol.FULL_ACKS)).isEqualTo(412);
+            assertThat(post(strict, "md5=:AAAA:", body)).isEqualTo(412);
+            Request plain =
+                    new Request("POST", Protocol.PIPELINE_PATH).with("Content-Length", Integer.toString(body.length));
+            assertThat(ScriptedPeer.exchange(strict, plain, body).status()).isEqualTo(412);
+            assertThat(strict.processed).isEmpty();
+            await().untilAsserted(() -> assertThat(log.warnings()).anyMatch(line -> line.contains("checksums are on")));
+
+            assertThat(openBatches(strict, Protocol.CRC32C_OPTIONAL)).isIn(202, 204);
+            String digest = UploadHeaders.crc32c(List.of(ByteBuffer.wrap(body)));
+            assertThat(post(strict, digest, body)).isEqualTo(204);
+            assertThat(strict.processed).containsExactly(frames.message(1));
+        }
+    }
+
+    private static int openBatches(ReceivingMember to, String extensions) throws IOException {
+        Request request = Request.firstBatch().with(Protocol.EXTENSIONS, extensions);
+        return ScriptedPeer.exchange(to, request, new byte[0]).status();
+    }
+
     private int post(String digest, byte[] body) throws IOException {
+        return post(member, digest, body);
+    }
+
+    private static int post(ReceivingMember to, String digest, byte[] body) throws IOException {
         Request request = new Request("POST", Protocol.PIPELINE_PATH)
                 .with("Content-Length", Integer.toString(body.length))
                 .with(UploadHeaders.CONTENT_DIGEST, digest);
-        return ScriptedPeer.exchange(member, request, body).status();
+        return ScriptedPeer.exchange(to, request, body).status();
     }
 
     /** An intact block, and then one with two messages, of which the second is damaged. */

@@ -50,7 +50,7 @@ public final class TransportOptions {
             paramLabel = "WHEN",
             defaultValue = "auto",
             description = "When to request checksums: on, off, or auto for connections without TLS. Used if either"
-                    + " end requests them.")
+                    + " end requests them. With on, traffic without checksums is rejected.")
     public Checksums checksums = Checksums.AUTO;
 
     @Option(

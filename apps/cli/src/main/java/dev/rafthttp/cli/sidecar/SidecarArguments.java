@@ -3,6 +3,7 @@ package dev.rafthttp.cli.sidecar;
 import static dev.rafthttp.cli.options.OptionException.excludes;
 import static dev.rafthttp.cli.options.OptionException.requires;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.Dialect;
@@ -276,6 +277,11 @@ public final class SidecarArguments {
     }
 
     private TransportSettings transportSettings(SidecarOptions.Cluster cluster) {
+        excludes(
+                TransportOptions.CHECKSUMS + " on",
+                transport.checksums == Checksums.ON,
+                "--peer-dialect etcd",
+                cluster.dialect() == Dialect.ETCD);
         Optional<PeerTls> tls = tls(cluster);
         Optional<URI> proxy = transport.forwardProxy();
         boolean listensPlain = PeerTlsOptions.arePlain(cluster.self().listen());

@@ -175,6 +175,7 @@ class SidecarArgumentsTest {
         $LAB --max-post-bytes=2MiB --max-message-bytes=1MiB | --max-post-bytes: the post limit is 2097152 bytes, above the message limit
         $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate is 31744 bytes per second: expected at least 32768
         $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: forward proxy "https://proxy:1" is not of the form
+        $LAB --peer-checksums=on --peer-dialect=etcd | --peer-checksums on cannot be combined with --peer-dialect etcd
         $LAB --peer-client-cert-auth=yes        | --peer-client-cert-auth
         $LAB --peer-cert-file=a.pem             | --peer-cert-file requires --peer-key-file
         $LAB_TLS                                | --initial-cluster "https://127.0.0.1:11380": expected http, or --peer-cert-file

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.peers;
 
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
@@ -26,6 +27,7 @@ import java.util.function.Function;
 public final class Peers {
     private final RaftTransport transport;
     private final MemberId member;
+    private final Checksums checksums;
     private final ChangesFile<NodePeer> file;
     private ChangesFile.Changes<NodePeer> changes;
     private final Set<MemberId> removed;
@@ -38,6 +40,7 @@ public final class Peers {
      * @param member the ID of this member
      * @param cluster the ID of its cluster
      * @param usual the dialect of peers that are added without one
+     * @param checksums the transport's setting; if it is on, peers of etcd's dialect are rejected
      * @param removed gets the members that have been removed; thread-safe
      * @param configured the peers that the options name
      * @param stateDir the directory in which changes are kept
@@ -48,16 +51,18 @@ public final class Peers {
             MemberId member,
             ClusterId cluster,
             Dialect usual,
+            Checksums checksums,
             Set<MemberId> removed,
             List<NodePeer> configured,
             Path stateDir) {
         this.transport = transport;
         this.member = member;
+        this.checksums = checksums;
         this.removed = removed;
         this.file = new ChangesFile<>(
                 stateDir.resolve("peers.json"),
                 cluster,
-                (id, json) -> NodePeer.parse(id, json, usual),
+                (id, json) -> checkDialect(NodePeer.parse(id, json, usual)),
                 Function.identity());
         this.changes = file.read();
         file.warnOfRemoved(changes, configured.stream().map(NodePeer::id).toList());
@@ -99,11 +104,13 @@ public final class Peers {
     /**
      * Adds a peer, or changes its URLs or its dialect.
      *
-     * @throws RejectedRequestException if it is this member itself, has been removed, or is one too many
+     * @throws RejectedRequestException if it is this member itself, has been removed, is one too many, or cannot have
+     *     the required checksums
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void put(NodePeer peer) {
         checkIsOther(peer.id());
+        checkDialect(peer);
         if (isRemoved(peer.id())) {
             throw RejectedRequestException.conflict(
                     "peer " + peer.id() + " has been removed from the cluster: expected another ID,"
@@ -146,6 +153,7 @@ public final class Peers {
         Map<MemberId, NodePeer> byId = new LinkedHashMap<>();
         for (NodePeer peer : all) {
             checkIsOther(peer.id());
+            checkDialect(peer);
             byId.put(peer.id(), peer);
             if (allRemoved.contains(peer.id())) {
                 throw RejectedRequestException.conflict(
@@ -182,6 +190,15 @@ public final class Peers {
             throw RejectedRequestException.conflict(
                     "peer " + id + ": expected another member than this sidecar's own, whose URL is an option");
         }
+    }
+
+    /** The transport would reject such a peer too, but only after the change has been written. */
+    private NodePeer checkDialect(NodePeer peer) {
+        if (checksums == Checksums.ON && peer.dialect() == Dialect.ETCD) {
+            throw RejectedRequestException.conflict(
+                    "peer " + peer.id() + ": --peer-checksums is on, but etcd's dialect has no checksums");
+        }
+        return peer;
     }
 
     private void set(NodePeer peer) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
@@ -139,6 +140,7 @@ public class PostedMessagesFuzzTest {
                 NODE,
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,
+                Checksums.AUTO,
                 ConcurrentHashMap.newKeySet(),
                 List.of(new NodePeer(PEER, List.of(URI.create("http://127.0.0.1:1")), Dialect.PUSH)),
                 Path.of("no-such-folder"));

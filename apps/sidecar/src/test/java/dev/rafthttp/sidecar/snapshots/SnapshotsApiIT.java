@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.sun.management.UnixOperatingSystemMXBean;
+import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
@@ -82,6 +83,7 @@ class SnapshotsApiIT {
                 A,
                 ClusterId.parse("cafe"),
                 Dialect.PUSH,
+                Checksums.AUTO,
                 ConcurrentHashMap.newKeySet(),
                 List.of(
                         new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH),

@@ -119,9 +119,19 @@ record Combination(List<Enum<?>> values) {
                 .orElseThrow();
     }
 
-    /** False if the builder rejects it: a member behind a proxy that terminates TLS sees no client certificate. */
+    /** False if the builder rejects it. */
     boolean isBuildable() {
-        return !has(Tls.MUTUAL_TLS) || !get(Route.class).isReverseProxy();
+        return !lacksClientCertificates() && !lacksChecksums();
+    }
+
+    /** A member behind a proxy that terminates TLS sees no client certificate. */
+    boolean lacksClientCertificates() {
+        return has(Tls.MUTUAL_TLS) && get(Route.class).isReverseProxy();
+    }
+
+    /** Whether a member requires checksums in etcd's dialect. With unequal ends, the opposite of off is on. */
+    boolean lacksChecksums() {
+        return has(Dialect.ETCD) && (has(Checksums.ON) || (has(Checksums.OFF) && has(Ends.UNEQUAL)));
     }
 
     /** Every combination of the dimensions' values. */

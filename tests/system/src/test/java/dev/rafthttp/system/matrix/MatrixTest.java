@@ -93,12 +93,26 @@ class MatrixTest {
         Scenario.run(row, directory);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"ON", "OFF"})
+    void shouldRejectRequiredChecksumsInEtcdsDialect(Checksums ofSender, @TempDir Path directory) {
+        Combination row = Combination.all()
+                .filter(each -> each.has(ofSender) && each.lacksChecksums() && !each.lacksClientCertificates())
+                .findFirst()
+                .orElseThrow();
+
+        assertThatThrownBy(() -> Scenario.run(row, directory))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("checksums are on, but the peers have etcd's dialect, which has none");
+    }
+
     /** With an SSLContext, the builder has no way to ask for this. */
     @ParameterizedTest
     @EnumSource(names = {"STREAMING_PROXY", "BUFFERING_PROXY"})
     void shouldRejectMutualTlsBehindAProxyThatTerminatesIt(Route proxy, @TempDir Path directory) {
         Combination row = Combination.all()
-                .filter(each -> each.has(proxy) && each.has(Keys.PEM_FILES) && !each.isBuildable())
+                .filter(each -> each.has(proxy) && each.has(Keys.PEM_FILES))
+                .filter(each -> each.lacksClientCertificates() && !each.lacksChecksums())
                 .findFirst()
                 .orElseThrow();
 

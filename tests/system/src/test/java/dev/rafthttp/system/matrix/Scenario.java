@@ -24,7 +24,6 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.system.matrix.Combination.Ends;
 import dev.rafthttp.system.matrix.Combination.Groups;
 import dev.rafthttp.system.matrix.Combination.Route;
-import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -57,7 +56,6 @@ final class Scenario {
     private final Combination row;
     private final Member sender;
     private final Member receiver;
-    private final LogLines log;
     private final boolean isPush;
     private final List<Long> groups;
     private final List<Envelope> sent = new ArrayList<>();
@@ -67,23 +65,21 @@ final class Scenario {
         void inject() throws Exception;
     }
 
-    private Scenario(Combination row, Member sender, Member receiver, LogLines log) {
+    private Scenario(Combination row, Member sender, Member receiver) {
         this.row = row;
         this.sender = sender;
         this.receiver = receiver;
-        this.log = log;
         isPush = row.has(Dialect.PUSH);
         groups = isPush && row.has(Groups.MANY_GROUPS) ? List.of(1L, 7L, -1L) : List.of(0L);
     }
 
     static void run(Combination row, Path directory) throws Exception {
         TestCa ca = new TestCa("matrix");
-        try (LogLines log = LogLines.named("dev.rafthttp");
-                Member receiver = new Member(2, row, row.has(Ends.UNEQUAL), ca, directory);
+        try (Member receiver = new Member(2, row, row.has(Ends.UNEQUAL), ca, directory);
                 Member sender = new Member(1, row, false, ca, directory)) {
             receiver.start(sender);
             sender.start(receiver);
-            new Scenario(row, sender, receiver, log).run();
+            new Scenario(row, sender, receiver).run();
         }
     }
 
@@ -245,9 +241,6 @@ final class Scenario {
             });
         }
         assertThat(sender.hasTunneled()).isEqualTo(row.has(Route.FORWARD_PROXY));
-        if (!isPush && sender.checksums() == Checksums.ON) {
-            assertThat(log.warnings()).anyMatch(line -> line.contains("etcd's dialect") && line.contains("checksums"));
-        }
     }
 
     private void checkGroupsInEtcdsDialect() {
