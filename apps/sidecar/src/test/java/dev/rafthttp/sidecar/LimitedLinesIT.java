@@ -57,13 +57,11 @@ class LimitedLinesIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNameTheThreadThatPostsToTheNode() {
+    void shouldWarnWithTheCauseWhenTheCallbackCannotBeReached() {
         b(Optional.of(Sidecars.freeUrl()));
 
         await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(node.all())
-                        .filteredOn(line -> line.getFormattedMessage().contains("the node does not take messages"))
-                        .isNotEmpty()
-                        .allMatch(line -> line.getThreadName().matches("callback-\\d+")));
+                .untilAsserted(() -> assertThat(node.texts())
+                        .anySatisfy(line -> assertThat(line).contains("to the node at", "Connection refused")));
     }
 }

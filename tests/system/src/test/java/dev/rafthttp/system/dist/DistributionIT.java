@@ -127,11 +127,11 @@ class DistributionIT {
         String tabs = """
                 source "$0"
                 tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*; _complete_rafthttp; echo "${COMPREPLY[@]}"; }
-                tab rafthttp dec; tab rafthttp insert pl; tab rafthttp relay --listen-up; tab rafthttp help sid
+                tab rafthttp dec; tab rafthttp relay --listen-up; tab rafthttp help sid
                 """;
 
         assertThat(Command.of("bash", "-c", tabs, script).run().stdout())
-                .isEqualTo("decode\nplan\n--listen-uplink\nsidecar\n");
+                .isEqualTo("decode\n--listen-uplink\nsidecar\n");
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -130,7 +131,13 @@ class DocumentedCommandsIT {
     private static Path workTree() throws IOException {
         Path tree = Files.createTempDirectory(folder, "page");
         Files.createDirectory(tree.resolve("bin"));
-        Files.createSymbolicLink(tree.resolve("bin/rafthttp"), home.resolve("bin/rafthttp"));
+        // As bin/rafthttp of a checkout, but without the build.
+        Path launcher = Files.writeString(tree.resolve("bin/rafthttp"), """
+                #!/bin/sh
+                case $1 in demo | node) exec '%s' "$@" ;; esac
+                exec '%s' "$@"
+                """.formatted(CHECKOUT.resolve("examples/kvstore/bin/kvstore"), home.resolve("bin/rafthttp")));
+        Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
         Files.createDirectories(tree.resolve("apps/dist/target/rafthttp"));
         Files.createSymbolicLink(tree.resolve("apps/dist/target/rafthttp/lib"), home.resolve("lib"));
         for (String each : SOURCES) {

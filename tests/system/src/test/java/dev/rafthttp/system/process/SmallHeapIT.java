@@ -221,7 +221,7 @@ class SmallHeapIT extends SidecarFixture {
         assertMessagesFlow();
         // Refused before the heap is full: where it runs out, any thread may be the one that fails.
         assertThat(sidecar.output())
-                .contains("all that is being received by posts has", "all that is being received from the node has")
+                .contains("all that is being received by posts has", "posts from the node use")
                 .doesNotContain("Java heap space");
     }
 }
