@@ -508,7 +508,8 @@ final class Simulation {
         pass(300 * World.MILLIS);
         world.require(link.lostStreams == lostStreams, () -> "a group has cost its peer a stream: " + link.peer);
         world.require(
-                !sender.unreachablePeers.contains(link.to), () -> "a group has made its peer unreachable: " + link.peer);
+                !sender.unreachablePeers.contains(link.to),
+                () -> "a group has made its peer unreachable: " + link.peer);
         world.require(
                 Set.of(Member.STALLED_GROUP).containsAll(sender.droppedGroups),
                 () -> "drops were reported to groups " + sender.droppedGroups);
