@@ -26,12 +26,20 @@ public record Instruments(
         PrometheusMetrics metrics,
         Optional<FaultInjector> faults) {
 
-    /** @param self the member beside this process; empty if the process stands between all members */
+    /**
+     * Creates the instruments of a process.
+     *
+     * @param self the member beside this process; empty if the process stands between all members
+     */
     public static Instruments of(Experiment experiment, Optional<MemberId> self) {
         return of(experiment, self, any -> {});
     }
 
-    /** @param watch sees every message before the tap's readers do, and must not block */
+    /**
+     * Creates the instruments, with a further observer of messages.
+     *
+     * @param watch sees every message before the tap's readers do, and must not block
+     */
     public static Instruments of(Experiment experiment, Optional<MemberId> self, Consumer<RoutedMessage> watch) {
         EventLog events = new EventLog();
         SafetyWatch safety = new SafetyWatch(experiment, events);
