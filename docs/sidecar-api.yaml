@@ -1338,10 +1338,10 @@ components:
           type: string
           enum: [unknown, led, quiet, leaderless]
         leader:
-          description: Present in the state `led`.
+          description: Present in the state `led`, and in `quiet` unless it has stepped down.
           $ref: "#/components/schemas/Id"
         lastLeader:
-          description: The leader before, in the other states.
+          description: The previous leader, while `leader` is absent.
           $ref: "#/components/schemas/Id"
         silentSeconds:
           description: The time since the last message of a leader, while there is none.
