@@ -9,13 +9,16 @@ import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.compare.SlowLink;
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.report.Chart;
 import dev.rafthttp.bench.report.Chart.Bar;
 import dev.rafthttp.bench.report.Page;
-import dev.rafthttp.bench.writes.Sample;
+import dev.rafthttp.bench.writes.Figure;
+import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.bench.writes.WriteRuns;
+import dev.rafthttp.bench.writes.WriteTable;
 import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -24,9 +27,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -35,7 +38,7 @@ import picocli.CommandLine.Spec;
 /** Measures everything that the benchmark page shows, in one run, and writes that page. */
 @Command(
         name = "report",
-        description = "measures for about 15 minutes, and writes docs/design/benchmarks.md with its charts",
+        description = "measures for about 25 minutes, and writes docs/design/benchmarks.md with its charts",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
@@ -50,7 +53,7 @@ final class Report implements Callable<Integer> {
     private CommandSpec spec;
 
     @Option(names = "--rounds", description = "how often each runs (default ${DEFAULT-VALUE})")
-    private int rounds = 5;
+    private int rounds = 3;
 
     @Option(names = "--out", paramLabel = "DIR", description = "the root of the documentation (default docs)")
     private Path docs = Checkout.resolve("docs");
@@ -69,21 +72,18 @@ final class Report implements Callable<Integer> {
             err.println("the link of 100 Mbit/s cannot be made: " + obstacle.get());
             return 1;
         }
-        String commit = dev.rafthttp.testkit.Command.of("git", "describe", "--always", "--dirty")
-                .in(Checkout.root())
-                .check()
-                .strip();
+        String commit = Checkout.commit();
         Runner runner = new Runner(LARGE_HEAP, rounds, null, quick, err);
         List<Program> programs = runner.programs(List.of(Scenario.PACED, Scenario.REPLAY), PEERS);
         measureTransports(runner, programs);
         measureMemory(new Runner(SMALL_HEAP, 1, null, quick, err));
-        measureStores(err);
+        measureMicroRaft(err);
 
         String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". Medians of " + rounds + " rounds."
                 + (quick ? " **Run with `--quick`: the numbers mean nothing.**" : "");
         String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in"));
         new Page(template, run, charts).write(docs);
-        return 0;
+        return measureGoStore();
     }
 
     private void measureTransports(Runner runner, List<Program> programs) throws IOException, InterruptedException {
@@ -117,32 +117,27 @@ final class Report implements Callable<Integer> {
         add("memory", "Peak resident memory, MiB", LOWER, bars);
     }
 
-    private void measureStores(PrintWriter progress) throws IOException, InterruptedException {
-        WriteRuns runs = new WriteRuns(List.of(WRITERS), 128, quick ? 1 : 3, rounds, quick ? 0 : 15);
-        Map<WriteRuns.Case, Sample> java =
-                runs.measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), progress);
+    private void measureMicroRaft(PrintWriter progress) throws IOException, InterruptedException {
+        WriteTable table = new WriteRuns(
+                        List.of(WRITERS), 128, 0, quick ? 0 : 15, quick ? 1 : 3, rounds, SidecarProcess.LAUNCHER)
+                .measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), LogLocation.DISK, progress);
+        String phase = WriteRuns.phase(WRITERS);
         add(
                 "store-java",
                 "Writes per second, MicroRaft store",
                 HIGHER,
                 List.of(
-                        new Bar("rafthttp", true, rate(java, StoreKind.MICRORAFT)),
-                        new Bar("gRPC", false, rate(java, StoreKind.MICRORAFT_GRPC))));
-        Map<WriteRuns.Case, Sample> go =
-                runs.measure(List.of(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD, StoreKind.GO_POST), progress);
-        add(
-                "store-go",
-                "Writes per second, Go store",
-                HIGHER,
-                List.of(
-                        new Bar("sidecars", true, rate(go, StoreKind.GO_SIDECAR)),
-                        new Bar("etcd", false, rate(go, StoreKind.GO_ETCD)),
-                        new Bar("one POST per message", false, rate(go, StoreKind.GO_POST))));
+                        new Bar("rafthttp", true, table.median(StoreKind.MICRORAFT, phase, Figure.WRITES)),
+                        new Bar("gRPC", false, table.median(StoreKind.MICRORAFT_GRPC, phase, Figure.WRITES))));
     }
 
-    private static double rate(Map<WriteRuns.Case, Sample> medians, StoreKind kind) {
-        return Objects.requireNonNull(medians.get(new WriteRuns.Case(WRITERS, kind)))
-                .writesASecond();
+    /** Runs {@code writes}, which fills in its own section of the page, and returns its exit status. */
+    private int measureGoStore() {
+        List<String> arguments = new ArrayList<>(List.of("--rounds=" + rounds, "--out=" + docs));
+        if (quick) {
+            arguments.addAll(List.of("--first=1", "--warm-up=0", "--seconds=1"));
+        }
+        return new CommandLine(new Writes()).execute(arguments.toArray(String[]::new));
     }
 
     private void add(String id, String title, Chart.Better better, List<Bar> bars) {

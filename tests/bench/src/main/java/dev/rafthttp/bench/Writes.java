@@ -1,24 +1,31 @@
 package dev.rafthttp.bench;
 
-import dev.rafthttp.bench.writes.Sample;
+import dev.rafthttp.bench.link.SidecarProcess;
+import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.report.Page;
+import dev.rafthttp.bench.writes.LogLocation;
 import dev.rafthttp.bench.writes.StoreKind;
 import dev.rafthttp.bench.writes.WriteRuns;
+import dev.rafthttp.testkit.Checkout;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/**
- * Measures what users of a replicated store see of the transport between its members.
- */
+/** Measures what users of a replicated store see of the transport between its members. */
 @Command(
         name = "writes",
-        description = "writes to replicated stores with different transports, in turn; a Markdown table of medians",
+        description = "writes to a replicated store over different transports; Markdown tables of medians",
         mixinStandardHelpOptions = true)
 final class Writes implements Callable<Integer> {
     @Spec
@@ -28,27 +35,51 @@ final class Writes implements Callable<Integer> {
             names = "--stores",
             split = ",",
             description = "some of ${COMPLETION-CANDIDATES}, separated by commas (default ${DEFAULT-VALUE})")
-    private List<StoreKind> kinds = List.of(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD, StoreKind.GO_POST);
+    private List<StoreKind> kinds = List.of(StoreKind.GO_ETCD, StoreKind.GO_HAPROXY, StoreKind.GO_SIDECAR);
+
+    @Option(
+            names = "--log",
+            split = ",",
+            description = "where the members keep their logs; a table for each (default ${DEFAULT-VALUE})")
+    private List<LogLocation> logs = List.of(LogLocation.MEMORY, LogLocation.DISK);
 
     @Option(
             names = "--writers",
             split = ",",
-            description = "clients that write at the same time, one number or several (default ${DEFAULT-VALUE})")
-    private List<Integer> writers = List.of(1, 16, 64);
+            description = "concurrent clients, one number or several (default ${DEFAULT-VALUE})")
+    private List<Integer> writers = List.of(64, 1);
 
     @Option(names = "--size", description = "bytes of each value (default ${DEFAULT-VALUE})")
     private int size = 128;
 
-    @Option(names = "--seconds", description = "of each measurement (default ${DEFAULT-VALUE})")
-    private int seconds = 4;
-
-    @Option(names = "--rounds", description = "measurements with each number of writers (default ${DEFAULT-VALUE})")
-    private int rounds = 3;
+    @Option(
+            names = "--first",
+            description = "seconds to measure right after the start, or 0 (default ${DEFAULT-VALUE})")
+    private int firstSeconds = 5;
 
     @Option(
             names = "--warm-up",
-            description = "seconds for each store, with the most writers (default ${DEFAULT-VALUE})")
-    private int warmUpSeconds = 12;
+            description = "seconds after that, for stores with a JVM; a fifth of it before each smaller number of"
+                    + " writers (default ${DEFAULT-VALUE})")
+    private int warmUpSeconds = 25;
+
+    @Option(names = "--seconds", description = "of each warm measurement (default ${DEFAULT-VALUE})")
+    private int seconds = 4;
+
+    @Option(names = "--rounds", description = "how often each store is started and measured (default ${DEFAULT-VALUE})")
+    private int rounds = 3;
+
+    @Option(
+            names = "--launcher",
+            paramLabel = "FILE",
+            description = "bin/rafthttp of the distribution to measure (default: that of this checkout)")
+    private @Nullable Path launcher;
+
+    @Option(
+            names = "--out",
+            paramLabel = "DIR",
+            description = "also replaces the tables in design/benchmarks.md below this directory, such as docs")
+    private @Nullable Path docs;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -56,19 +87,47 @@ final class Writes implements Callable<Integer> {
             Arguments.atLeast(spec.commandLine(), "--writers", number, 1);
         }
         Arguments.atLeast(spec.commandLine(), "--size", size, 1);
+        Arguments.atLeast(spec.commandLine(), "--first", firstSeconds, 0);
+        Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
-        Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
-        print(new WriteRuns(writers, size, seconds, rounds, warmUpSeconds)
-                .measure(kinds, spec.commandLine().getErr()));
+        if (launcher == null && kinds.contains(StoreKind.GO_SIDECAR)) {
+            SidecarProcess.build();
+        }
+        Path sidecar = launcher == null ? SidecarProcess.LAUNCHER : launcher.toAbsolutePath();
+        WriteRuns runs = new WriteRuns(writers, size, firstSeconds, warmUpSeconds, seconds, rounds, sidecar);
+        StringBuilder text = new StringBuilder(caption());
+        for (LogLocation log : logs) {
+            text.append('\n')
+                    .append(runs.measure(kinds, log, spec.commandLine().getErr())
+                            .markdown());
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        out.print(text);
+        out.flush();
+        if (docs != null) {
+            Page.replaceSection(docs, "writes", text.toString());
+        }
         return 0;
     }
 
-    private void print(Map<WriteRuns.Case, Sample> medians) {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println("| writers | store | writes/s | p50 ms | p99 ms | CPU µs per write | of them the sidecars' |");
-        out.println("|---|---|---|---|---|---|---|");
-        medians.forEach((row, sample) -> out.println(row.line(sample)));
-        out.flush();
+    /** Names everything that a reader needs to repeat the run. */
+    private String caption() {
+        String javaOptions = Stream.of("JAVA_OPTS", "RAFTHTTP_JAVA_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS")
+                .map(name -> System.getenv().getOrDefault(name, ""))
+                .filter(options -> !options.isBlank())
+                .collect(Collectors.joining(" "));
+        return Lines.format(
+                "%s, %s, %d cores, Java %s with %s.\n"
+                        + "Medians of %d rounds, with values of %d B. Warm rows: %d s each, after a warm-up of %d s.\n",
+                launcher == null ? "Commit `" + Checkout.commit() + "`" : "`" + launcher + "`",
+                LocalDate.now(ZoneOffset.UTC),
+                Runtime.getRuntime().availableProcessors(),
+                System.getProperty("java.version"),
+                javaOptions.isEmpty() ? "the launcher's default options" : "`" + javaOptions + "`",
+                rounds,
+                size,
+                seconds,
+                warmUpSeconds);
     }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.bench.link.Carrier;
+import dev.rafthttp.bench.link.SidecarProcess;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -119,6 +120,29 @@ class CommandsIT {
                 .matches(
                         "rafthttp 2 peers beside 1: .* x the CPU a message, -?\\d+ threads more, \\d+ KiB of heap a peer,"
                                 + " \\d+ messages a second to all, at [\\d.]+ us of CPU each");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX) // which counts context switches
+    void shouldCompareSidecarsWithEachOtherTransportWhenItWrites() {
+        int status = run(
+                "writes",
+                "--stores=go-etcd,go-haproxy,go-sidecar,go-post",
+                "--launcher=" + SidecarProcess.LAUNCHER,
+                "--log=disk",
+                "--writers=1,4",
+                "--first=1",
+                "--warm-up=0",
+                "--seconds=1",
+                "--rounds=1");
+
+        assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
+        assertThat(out.toString().replaceAll("(?<=\\| )\\d[\\d,.]*(?= [|×])", "N"))
+                .contains(
+                        "| etcd | HAProxy | sidecars | POST per message | ÷ HAProxy | ÷ etcd |",
+                        "| 4 writers, first 1 s: writes/s | N | N | N | N | N × | N × |",
+                        "| 4 writers: peak resident MiB of a proxy |  | N | N |  | N × |  |",
+                        "| 1 writer: wake-ups of the leader's proxy per write |  | N | N |  | N × |  |");
     }
 
     @Test

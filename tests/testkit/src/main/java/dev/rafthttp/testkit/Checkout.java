@@ -25,6 +25,14 @@ public final class Checkout {
         return ROOT.resolve(path);
     }
 
+    /** The abbreviated commit that is checked out, with {@code -dirty} if files have changed. */
+    public static String commit() {
+        return Command.of("git", "describe", "--always", "--dirty")
+                .in(ROOT)
+                .check()
+                .strip();
+    }
+
     private static Optional<Path> rootAbove(Path start) {
         return Stream.iterate(start, folder -> folder != null, Path::getParent)
                 .filter(folder -> Files.exists(folder.resolve("tests/testkit/pom.xml")))

@@ -2,6 +2,7 @@ package dev.rafthttp.bench.compare;
 
 import dev.rafthttp.bench.link.Carrier;
 import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Median;
 import dev.rafthttp.bench.measure.Metric;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -79,7 +80,7 @@ public final class Comparison {
             }
             rounds.computeIfAbsent(new Source(program, carrier), source -> new EnumMap<>(Metric.class))
                     .computeIfAbsent(metric, name -> new ArrayList<>())
-                    .add(median(values));
+                    .add(Median.of(values));
         }
     }
 
@@ -147,13 +148,7 @@ public final class Comparison {
     }
 
     private static OptionalDouble medianOf(List<Double> values) {
-        return values.isEmpty() ? OptionalDouble.empty() : OptionalDouble.of(median(values));
-    }
-
-    private static double median(List<Double> values) {
-        List<Double> sorted = values.stream().sorted().toList();
-        int middle = sorted.size() / 2;
-        return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
+        return values.isEmpty() ? OptionalDouble.empty() : OptionalDouble.of(Median.of(values));
     }
 
     /** @param carrier what carried the messages of ours; it has no meaning for other programs */

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,9 @@ import java.util.regex.Pattern;
 
 /** A {@code bin/rafthttp sidecar} of this checkout, and the URL of its HTTP API. */
 public final class SidecarProcess implements AutoCloseable {
+    /** The launcher that ships, with the JVM options of a deployment. It exists after {@link #build}. */
+    public static final Path LAUNCHER = Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp");
+
     private static final Duration START_LIMIT = Duration.ofMinutes(2);
     private static final Pattern ATTACHED_LANES = Pattern.compile("\"(?:msgapp|message)\": \\{\\s*\"attached\": true");
     private static final int LANES = 2;
@@ -25,27 +29,33 @@ public final class SidecarProcess implements AutoCloseable {
     private final URI node = FreeUrls.next();
 
     /** Its own directory, because several pairs may run at the same time. */
-    private final TemporaryFolder folder = TemporaryFolder.create();
+    private final TemporaryDirectory directory = TemporaryDirectory.create();
 
     private final ChildProcess process;
 
+    /** Starts the sidecar of one member, as {@link #command} describes it. */
+    SidecarProcess(int index, List<URI> peers) {
+        process = command(LAUNCHER, index, peers, node).in(directory.path()).startInherited();
+    }
+
     /**
-     * Starts the sidecar of one member.
+     * The command line of one member's sidecar.
      *
      * @param peers the peer URLs of all members, whose IDs count from 1
+     * @param api where it listens for its node
      */
-    public SidecarProcess(int index, List<URI> peers) {
+    public static Command command(Path launcher, int index, List<URI> peers, URI api) {
         List<Object> words = new ArrayList<>(List.of(
-                Checkout.resolve("bin/rafthttp"),
+                launcher,
                 "sidecar",
                 "--member-id=" + (index + 1),
                 "--cluster-id=1",
-                "--listen-node=" + node,
+                "--listen-node=" + api,
                 "--log-level=warn"));
         for (int i = 0; i < peers.size(); i++) {
             words.add("--peer=" + (i + 1) + "=" + peers.get(i));
         }
-        process = Command.of(words).in(folder.path()).startInherited();
+        return Command.of(words);
     }
 
     public ProcessHandle handle() {
@@ -77,13 +87,13 @@ public final class SidecarProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        try (folder;
+        try (directory;
                 process) {
             process.terminate();
         }
     }
 
-    /** Has the launcher build the sidecar if it is older than its sources, so that no measurement includes that. */
+    /** Builds the distribution if it is older than its sources, so that no measurement includes that. */
     public static void build() {
         Command.of(Checkout.resolve("bin/rafthttp"), "sidecar", "--help")
                 .timeout(Duration.ofMinutes(20))

@@ -45,6 +45,11 @@ public final class Lines {
                 taken.cpuNanos() / 1e3 / count, (double) taken.switches() / count);
     }
 
+    /** A result for a reader, with at least three digits. */
+    public static String number(double value) {
+        return format(value < 10 ? "%.2f" : value < 100 ? "%.1f" : "%,.0f", value);
+    }
+
     @FormatMethod
     public static String format(String form, Object... values) {
         return String.format(Locale.ROOT, form, values);

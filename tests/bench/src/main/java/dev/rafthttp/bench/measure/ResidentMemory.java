@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -25,10 +26,13 @@ public final class ResidentMemory {
     }
 
     private static void add(String label, ProcessHandle process, List<String> lines) throws IOException {
-        Path status = Path.of("/proc", String.valueOf(process.pid()), "status");
+        peakMib(process.pid()).ifPresent(mib -> lines.add(Lines.format("%s %.1f MiB", label, mib)));
+    }
+
+    /** The peak of one process so far. Empty if it has ended, or the system does not count it. */
+    public static OptionalDouble peakMib(long pid) throws IOException {
+        Path status = Path.of("/proc", String.valueOf(pid), "status");
         Matcher peak = PEAK.matcher(Files.exists(status) ? Files.readString(status) : "");
-        if (peak.find()) {
-            lines.add(Lines.format("%s %.1f MiB", label, Long.parseLong(peak.group(1)) / 1024.0));
-        }
+        return peak.find() ? OptionalDouble.of(Long.parseLong(peak.group(1)) / 1024.0) : OptionalDouble.empty();
     }
 }

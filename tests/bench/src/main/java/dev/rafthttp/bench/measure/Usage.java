@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * switches per thread, and forgets the count when the thread ends. This class keeps each count that it has seen, so the
  * sum misses only what a thread did between the last call of {@link #read} and its end.
  */
-final class Usage {
+public final class Usage {
     private static final Pattern SWITCHES = Pattern.compile("(?m)^(?:non)?voluntary_ctxt_switches:\\s*(\\d+)$");
 
     private final ProcessHandle process;
@@ -24,7 +24,7 @@ final class Usage {
     /** The last known count of each thread, including threads that have ended. */
     private final Map<Path, Long> switches = new HashMap<>();
 
-    Usage(ProcessHandle process) {
+    public Usage(ProcessHandle process) {
         this(process, Path.of("/proc", String.valueOf(process.pid()), "task"));
     }
 
@@ -39,14 +39,14 @@ final class Usage {
      *
      * @throws IllegalStateException if the process has ended
      */
-    Reading read() {
+    public Reading read() {
         return new Reading(ProcessCpu.nanos(process), switches());
     }
 
     private long switches() {
-        try (DirectoryStream<Path> folders = Files.newDirectoryStream(threads)) {
-            for (Path folder : folders) {
-                switchesOf(folder);
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(threads)) {
+            for (Path directory : directories) {
+                switchesOf(directory);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("context switches are counted in " + threads + ", which only Linux has", e);
@@ -54,10 +54,10 @@ final class Usage {
         return switches.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    private void switchesOf(Path folder) {
+    private void switchesOf(Path directory) {
         String status;
         try {
-            status = Files.readString(folder.resolve("status"));
+            status = Files.readString(directory.resolve("status"));
         } catch (IOException ended) {
             // The thread has ended since the directory was listed. Its last known count stays in the sum.
             return;
@@ -66,7 +66,7 @@ final class Usage {
         for (Matcher count = SWITCHES.matcher(status); count.find(); ) {
             sum += Long.parseLong(count.group(1));
         }
-        switches.put(folder, sum);
+        switches.put(directory, sum);
     }
 
     /**
@@ -74,7 +74,7 @@ final class Usage {
      *
      * @param switches both kinds: the thread had to wait, or had its turn taken away
      */
-    record Reading(long cpuNanos, long switches) {
+    public record Reading(long cpuNanos, long switches) {
         static final Reading NONE = new Reading(0, 0);
 
         Reading plus(Reading other) {

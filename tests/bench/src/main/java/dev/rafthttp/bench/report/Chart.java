@@ -31,7 +31,7 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
     /** One transport's result. {@code isOurs} marks the forms of this project. */
     public record Bar(String label, boolean isOurs, double value) {
         String number() {
-            return Lines.format(value < 10 ? "%.2f" : value < 100 ? "%.1f" : "%,.0f", value);
+            return Lines.number(value);
         }
     }
 

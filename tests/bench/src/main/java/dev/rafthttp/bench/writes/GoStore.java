@@ -1,125 +1,197 @@
 package dev.rafthttp.bench.writes;
 
+import static org.awaitility.Awaitility.await;
+
 import dev.rafthttp.bench.link.SidecarProcess;
-import dev.rafthttp.bench.link.TemporaryFolder;
+import dev.rafthttp.bench.link.TemporaryDirectory;
 import dev.rafthttp.bench.measure.ProcessCpu;
+import dev.rafthttp.bench.measure.ResidentMemory;
+import dev.rafthttp.bench.measure.Usage;
+import dev.rafthttp.testkit.Checkout;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.HdrHistogram.Histogram;
+import org.awaitility.core.ConditionTimeoutException;
 
-/** The store of {@code examples/go-raft}: three processes with their logs on disk, and perhaps their sidecars. */
+/** Three processes of {@code examples/go-raft}, and the proxy beside each if the transport has one. */
 final class GoStore implements Store {
     private static final int MEMBERS = 3;
-    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(60);
-    private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final int NO_LEADER = -1;
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Pattern LEADER = Pattern.compile("\"leader\": \"([1-9])\"");
 
-    private final int size;
-    private final TemporaryFolder folder = TemporaryFolder.create();
-    private final List<URI> stores = freeUrls();
-    private final List<SidecarProcess> sidecars = new ArrayList<>();
-    private final List<ChildProcess> nodes = new ArrayList<>();
+    /** One thread is enough for one member, and is HAProxy's cheapest configuration. */
+    private static final String HAPROXY_DEFAULTS = """
+            global
+                nbthread 1
+                maxconn 200
+            defaults
+                mode tcp
+                timeout connect 1s
+                timeout client 1m
+                timeout server 1m
+            """;
 
-    /** @param size bytes of each value */
-    GoStore(GoTransport transport, int size) throws InterruptedException {
+    private final int size;
+    private final Path program;
+    private final TemporaryDirectory directory;
+    private final List<URI> clientUrls = freeUrls();
+    private final List<URI> peerUrls = freeUrls();
+    private final List<ChildProcess> nodes = new ArrayList<>();
+    private final List<ChildProcess> proxies = new ArrayList<>();
+    private final Sample startup;
+
+    /** Starts all processes at once, as a pod does, and returns when the store has a leader. */
+    GoStore(StoreKind kind, LogLocation log, int size, Path launcher) throws IOException {
         this.size = size;
-        Path program = transport.build();
-        List<URI> peers = freeUrls();
+        program = build(kind);
+        directory = TemporaryDirectory.in(log.directory());
         try {
-            for (int i = 0; i < MEMBERS; i++) {
-                String node = transport.name().toLowerCase(Locale.ROOT);
-                if (transport == GoTransport.SIDECAR) {
-                    sidecars.add(new SidecarProcess(i, peers));
-                    node = sidecars.get(i).node().toString();
+            long start = System.nanoTime();
+            switch (kind) {
+                case GO_SIDECAR -> startWithSidecars(launcher);
+                case GO_HAPROXY -> startWithHaproxy();
+                default -> {
+                    for (int i = 0; i < MEMBERS; i++) {
+                        startNode(i, peerUrls, kind == StoreKind.GO_POST ? "post" : "etcd");
+                    }
                 }
-                nodes.add(node(program, i, peers, node));
             }
             awaitLeader();
-        } catch (InterruptedException | RuntimeException e) {
-            close();
+            Sample elected = Sample.EMPTY.with(Figure.START_SECONDS, (System.nanoTime() - start) / 1e9);
+            startup = proxies.isEmpty() ? elected : elected.with(Figure.START_CPU, cpuNanos(proxies) / 1e9 / MEMBERS);
+        } catch (IOException | RuntimeException e) {
+            stop();
+            directory.close();
             throw e;
         }
+    }
+
+    /** The module file {@code store.mod} replaces the sidecar's client with the other transports. */
+    private static Path build(StoreKind kind) {
+        boolean hasSidecars = kind == StoreKind.GO_SIDECAR;
+        Path program = Checkout.resolve("tests/bench/target/" + (hasSidecars ? "go-raft" : "go-raft-others"));
+        Path module = Checkout.resolve(hasSidecars ? "examples/go-raft/go.mod" : "tests/bench/peers/go-raft/store.mod");
+        Command.of("go", "build", "-modfile=" + module, "-o", program)
+                .in(Checkout.resolve("examples/go-raft"))
+                .timeout(Duration.ofMinutes(20))
+                .check();
+        return program;
     }
 
     private static List<URI> freeUrls() {
         return Stream.generate(FreeUrls::next).limit(MEMBERS).toList();
     }
 
-    private ChildProcess node(Path program, int index, List<URI> peers, String transport) {
+    private void startWithSidecars(Path launcher) {
+        for (int i = 0; i < MEMBERS; i++) {
+            URI api = FreeUrls.next();
+            startProxy(i, SidecarProcess.command(launcher, i, peerUrls, api));
+            startNode(i, peerUrls, api.toString());
+        }
+    }
+
+    /** A connection to a peer goes to a port of the member's own HAProxy, on to the peer's, and from there to the peer. */
+    private void startWithHaproxy() throws IOException {
+        List<URI> inbound = freeUrls();
+        for (int i = 0; i < MEMBERS; i++) {
+            StringBuilder config = new StringBuilder(HAPROXY_DEFAULTS).append(route(inbound.get(i), peerUrls.get(i)));
+            List<URI> urls = new ArrayList<>(peerUrls);
+            for (int peer = 0; peer < MEMBERS; peer++) {
+                if (peer != i) {
+                    urls.set(peer, FreeUrls.next());
+                    config.append(route(urls.get(peer), inbound.get(peer)));
+                }
+            }
+            Path file = Files.writeString(directory.path().resolve("haproxy-" + (i + 1) + ".cfg"), config);
+            startProxy(i, Command.of("haproxy", "-db", "-f", file));
+            startNode(i, urls, "etcd");
+        }
+    }
+
+    private static String route(URI from, URI to) {
+        return "listen port-" + from.getPort() + "\n    bind " + from.getAuthority() + "\n    server next "
+                + to.getAuthority() + "\n";
+    }
+
+    private void startProxy(int index, Command command) {
+        proxies.add(command.in(directory.path()).start(directory.path().resolve("proxy-" + (index + 1) + ".log")));
+    }
+
+    private void startNode(int index, List<URI> urls, String transport) {
         String id = String.valueOf(index + 1);
         String members = IntStream.range(0, MEMBERS)
-                .mapToObj(i -> (i + 1) + "=" + peers.get(i))
+                .mapToObj(i -> (i + 1) + "=" + urls.get(i))
                 .collect(Collectors.joining(","));
-        return Command.of(
-                        program.toString(),
+        nodes.add(Command.of(
+                        program,
                         "--id=" + id,
                         "--cluster=1",
                         "--members=" + members,
                         "--node=" + transport,
-                        "--data=" + folder.path().resolve(id),
-                        "--listen=" + stores.get(index).getAuthority())
-                .start(folder.path().resolve(id + ".log"));
+                        "--data=" + directory.path().resolve(id),
+                        "--listen=" + clientUrls.get(index).getAuthority())
+                .start(directory.path().resolve("node-" + id + ".log")));
     }
 
-    /** Waits until each member knows the same leader, and returns where clients reach that. */
-    private URI awaitLeader() throws InterruptedException {
-        long end = System.nanoTime() + START_NANOS;
-        while (System.nanoTime() - end < 0) {
-            List<String> leaders =
-                    stores.stream().map(GoStore::leader).distinct().toList();
-            if (leaders.size() == 1 && !leaders.get(0).isEmpty()) {
-                return stores.get(Integer.parseInt(leaders.get(0)) - 1);
-            }
-            if (Thread.interrupted()) {
-                throw new InterruptedException("while the store elects");
-            }
-            LockSupport.parkNanos(LOOK_EVERY_NANOS);
+    /** Waits until all members follow the same leader, and returns its index. */
+    private int awaitLeader() {
+        try {
+            return await().atMost(ELECTION_TIMEOUT)
+                    .pollInterval(POLL_INTERVAL)
+                    .until(this::commonLeader, leader -> leader != NO_LEADER);
+        } catch (ConditionTimeoutException e) {
+            String logs = Stream.concat(proxies.stream(), nodes.stream())
+                    .map(process -> process + " printed\n" + process.output())
+                    .collect(Collectors.joining("\n"));
+            throw new IllegalStateException("no leader within " + ELECTION_TIMEOUT.toSeconds() + " s\n" + logs, e);
         }
-        throw new IllegalStateException("the store has no leader; its logs are in " + folder.path());
     }
 
-    /** The leader that a member follows; empty if it knows none, or does not respond yet. */
-    private static String leader(URI store) {
-        try (var status = store.resolve("/status").toURL().openStream()) {
+    private int commonLeader() {
+        List<Integer> leaders =
+                clientUrls.stream().map(GoStore::leader).distinct().toList();
+        return leaders.size() == 1 ? leaders.get(0) : NO_LEADER;
+    }
+
+    private static int leader(URI node) {
+        try (InputStream status = node.resolve("/status").toURL().openStream()) {
             Matcher leader = LEADER.matcher(new String(status.readAllBytes(), StandardCharsets.US_ASCII));
-            return leader.find() ? leader.group(1) : "";
-        } catch (IOException notYet) {
-            return "";
+            return leader.find() ? Integer.parseInt(leader.group(1)) - 1 : NO_LEADER;
+        } catch (IOException notListeningYet) {
+            return NO_LEADER;
         }
     }
 
     @Override
+    public Sample startup() {
+        return startup;
+    }
+
+    @Override
     public Sample measure(int writers, int seconds) throws IOException, InterruptedException {
-        URI leader = awaitLeader();
+        int leader = awaitLeader();
         List<HttpWriter> clients = new ArrayList<>();
         try {
             for (int i = 0; i < writers; i++) {
-                clients.add(new HttpWriter(leader, "writer-" + i, size));
+                clients.add(new HttpWriter(clientUrls.get(leader), "writer-" + i, size));
             }
-            long nodesBefore =
-                    cpuNanos(nodes.stream().map(node -> node.process().toHandle()));
-            long sidecarsBefore = cpuNanos(sidecars.stream().map(SidecarProcess::handle));
-            long start = System.nanoTime();
-            Histogram latencies = WriteLatencies.measure(clients, TimeUnit.SECONDS.toNanos(seconds));
-            long nanos = System.nanoTime() - start;
-            long ofSidecars = cpuNanos(sidecars.stream().map(SidecarProcess::handle)) - sidecarsBefore;
-            long ofNodes = cpuNanos(nodes.stream().map(node -> node.process().toHandle())) - nodesBefore;
-            return Sample.of(latencies, nanos, ofNodes + ofSidecars, ofSidecars);
+            return measure(clients, seconds, leader);
         } finally {
             for (HttpWriter client : clients) {
                 client.close();
@@ -127,14 +199,41 @@ final class GoStore implements Store {
         }
     }
 
-    private static long cpuNanos(Stream<ProcessHandle> processes) {
-        return processes.mapToLong(ProcessCpu::nanos).sum();
+    private Sample measure(List<HttpWriter> clients, int seconds, int leader) throws IOException, InterruptedException {
+        long nodesBefore = cpuNanos(nodes);
+        if (proxies.isEmpty()) {
+            return TimedWrites.run(clients, seconds).sample(cpuNanos(nodes) - nodesBefore);
+        }
+        Usage leadersProxy = new Usage(proxies.get(leader).process().toHandle());
+        long switchesBefore = leadersProxy.read().switches();
+        long proxiesBefore = cpuNanos(proxies);
+        TimedWrites writes = TimedWrites.run(clients, seconds);
+        long proxyNanos = cpuNanos(proxies) - proxiesBefore;
+        long switches = leadersProxy.read().switches() - switchesBefore;
+        double resident = 0;
+        for (ChildProcess proxy : proxies) {
+            resident = Math.max(resident, ResidentMemory.peakMib(proxy.pid()).orElseThrow());
+        }
+        return writes.sample(cpuNanos(nodes) - nodesBefore + proxyNanos)
+                .with(Figure.PROXY_CPU, writes.perWrite(proxyNanos / 1e3))
+                .with(Figure.WAKE_UPS, writes.perWrite((double) switches))
+                .with(Figure.RESIDENT, resident);
+    }
+
+    private static long cpuNanos(List<ChildProcess> processes) {
+        return processes.stream()
+                .mapToLong(child -> ProcessCpu.nanos(child.process().toHandle()))
+                .sum();
+    }
+
+    private void stop() {
+        nodes.forEach(ChildProcess::kill);
+        proxies.forEach(ChildProcess::kill);
     }
 
     @Override
     public void close() {
-        nodes.forEach(ChildProcess::kill);
-        sidecars.forEach(SidecarProcess::close);
-        folder.close();
+        stop();
+        directory.close();
     }
 }

@@ -17,10 +17,11 @@ final class HttpWriter implements Writer, AutoCloseable {
     private static final String OK = "HTTP/1.1 200";
     private static final String END_OF_HEADERS = "\r\n\r\n";
 
-    private final SocketChannel socket;
+    private final InetSocketAddress address;
     private final ByteBuffer request;
     private final ByteBuffer response;
     private final int size;
+    private SocketChannel socket;
 
     /** @param size of the value, in bytes */
     HttpWriter(URI store, String key, int size) throws IOException {
@@ -29,12 +30,29 @@ final class HttpWriter implements Writer, AutoCloseable {
                 "PUT /kv/" + key + " HTTP/1.1\r\nHost: " + store.getAuthority() + "\r\nContent-Length: " + size;
         request = ByteBuffer.wrap((headers + END_OF_HEADERS + "x".repeat(size)).getBytes(StandardCharsets.US_ASCII));
         response = ByteBuffer.allocate(HEADER_BYTES + size);
-        socket = SocketChannel.open(new InetSocketAddress(store.getHost(), store.getPort()));
-        socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        address = new InetSocketAddress(store.getHost(), store.getPort());
+        socket = connect(address);
+    }
+
+    private static SocketChannel connect(InetSocketAddress address) throws IOException {
+        return SocketChannel.open(address).setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
 
     @Override
     public void write() throws IOException {
+        if (!socket.isOpen()) {
+            socket = connect(address);
+        }
+        try {
+            exchange();
+        } catch (IOException e) {
+            // The rest of an error's body would be taken for the next response.
+            socket.close();
+            throw e;
+        }
+    }
+
+    private void exchange() throws IOException {
         request.rewind();
         while (request.hasRemaining()) {
             socket.write(request);
@@ -52,7 +70,7 @@ final class HttpWriter implements Writer, AutoCloseable {
         String text = text();
         int headers = text.indexOf(END_OF_HEADERS);
         if (headers >= 0 && !text.startsWith(OK)) {
-            throw new IOException("the store refuses the write: " + text);
+            throw new IOException("the store rejected the write: " + text);
         }
         return headers >= 0 && text.length() == headers + END_OF_HEADERS.length() + size;
     }

@@ -14,7 +14,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,10 +70,7 @@ public final class LibraryProcess {
                 .toList();
         ProcessCpu cpu = new ProcessCpu();
         long cpuBefore = cpu.nanos();
-        long start = System.nanoTime();
-        Histogram latencies = WriteLatencies.measure(load, TimeUnit.SECONDS.toNanos(seconds));
-        return Sample.of(latencies, System.nanoTime() - start, cpu.nanos() - cpuBefore, 0)
-                .toLine();
+        return TimedWrites.run(load, seconds).sample(cpu.nanos() - cpuBefore).toLine();
     }
 
     private static void awaitLeader(Runnable write) {

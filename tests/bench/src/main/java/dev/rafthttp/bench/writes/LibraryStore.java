@@ -1,6 +1,6 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.link.TemporaryFolder;
+import dev.rafthttp.bench.link.TemporaryDirectory;
 import dev.rafthttp.testkit.ChildProcess;
 import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.Jvm;
@@ -20,10 +20,11 @@ final class LibraryStore implements Store {
 
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
-    private final TemporaryFolder folder = TemporaryFolder.create();
+    private final TemporaryDirectory directory;
     private final ChildProcess process;
     private final BufferedReader output;
     private final BufferedWriter input;
+    private final Sample startup;
 
     /**
      * Starts it, and returns when it has a leader.
@@ -31,11 +32,13 @@ final class LibraryStore implements Store {
      * @param store the class that {@link LibraryProcess} makes
      * @param size bytes of each value
      */
-    LibraryStore(Class<?> store, int size) throws IOException {
+    LibraryStore(Class<?> store, LogLocation log, int size) throws IOException {
+        directory = TemporaryDirectory.in(log.directory());
+        long start = System.nanoTime();
         List<Object> words = new ArrayList<>(List.of(Jvm.JAVA));
         words.addAll(JAVA_OPTIONS);
         words.addAll(List.of("-cp", System.getProperty("java.class.path"), LibraryProcess.class.getName()));
-        words.addAll(List.of(store.getName(), folder.path(), size));
+        words.addAll(List.of(store.getName(), directory.path(), size));
         process = Command.of(words).startPiped();
         output = process.process().inputReader();
         input = process.process().outputWriter();
@@ -45,6 +48,12 @@ final class LibraryStore implements Store {
             close();
             throw e;
         }
+        startup = Sample.EMPTY.with(Figure.START_SECONDS, (System.nanoTime() - start) / 1e9);
+    }
+
+    @Override
+    public Sample startup() {
+        return startup;
     }
 
     @Override
@@ -66,7 +75,7 @@ final class LibraryStore implements Store {
 
     @Override
     public void close() {
-        try (folder;
+        try (directory;
                 process) {
             input.close();
             process.endsWithin(END_LIMIT);

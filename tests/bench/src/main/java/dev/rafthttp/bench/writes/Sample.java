@@ -1,64 +1,42 @@
 package dev.rafthttp.bench.writes;
 
-import java.util.Arrays;
-import java.util.List;
-import java.util.function.ToDoubleFunction;
-import org.HdrHistogram.Histogram;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
- * What some seconds of writing took.
+ * The result of one measurement of one store.
  *
- * @param cpuMicros per write, of all members with their sidecars
- * @param sidecarsMicros the sidecars' part of that
+ * @param figures those that apply to the store
+ * @param failedWrites writes that the store rejected, for example because its leader changed
  */
-public record Sample(
-        double writesASecond, double p50Micros, double p99Micros, double cpuMicros, double sidecarsMicros) {
-
+record Sample(Map<Figure, Double> figures, long failedWrites) {
     /** The first word of a sample that another process prints. */
     static final String LINE = "sample";
 
-    static Sample of(Histogram latencies, long nanos, long cpuNanos, long sidecarsNanos) {
-        double writes = latencies.getTotalCount();
-        return new Sample(
-                writes / (nanos / 1e9),
-                latencies.getValueAtPercentile(50) / 1e3,
-                latencies.getValueAtPercentile(99) / 1e3,
-                cpuNanos / 1e3 / writes,
-                sidecarsNanos / 1e3 / writes);
+    static final Sample EMPTY = new Sample(Map.of(), 0);
+
+    Sample with(Figure figure, double value) {
+        Map<Figure, Double> more = new EnumMap<>(Figure.class);
+        more.putAll(figures);
+        more.put(figure, value);
+        return new Sample(Collections.unmodifiableMap(more), failedWrites);
     }
 
     /** This sample in one line, for {@link #parse}. */
     String toLine() {
-        return String.join(
-                " ",
-                LINE,
-                String.valueOf(writesASecond),
-                String.valueOf(p50Micros),
-                String.valueOf(p99Micros),
-                String.valueOf(cpuMicros),
-                String.valueOf(sidecarsMicros));
+        return figures.entrySet().stream()
+                .map(figure -> " " + figure.getKey() + "=" + figure.getValue())
+                .collect(Collectors.joining("", LINE + " " + failedWrites, ""));
     }
 
     static Sample parse(String line) {
-        double[] numbers = Arrays.stream(line.split(" "))
-                .skip(1)
-                .mapToDouble(Double::parseDouble)
-                .toArray();
-        return new Sample(numbers[0], numbers[1], numbers[2], numbers[3], numbers[4]);
-    }
-
-    /** The median of each number. */
-    public static Sample median(List<Sample> samples) {
-        return new Sample(
-                median(samples, Sample::writesASecond),
-                median(samples, Sample::p50Micros),
-                median(samples, Sample::p99Micros),
-                median(samples, Sample::cpuMicros),
-                median(samples, Sample::sidecarsMicros));
-    }
-
-    private static double median(List<Sample> samples, ToDoubleFunction<Sample> number) {
-        double[] sorted = samples.stream().mapToDouble(number).sorted().toArray();
-        return sorted[sorted.length / 2];
+        String[] words = line.split("[ =]", -1);
+        Sample sample = new Sample(Map.of(), Long.parseLong(words[1]));
+        for (int i = 2; i < words.length; i += 2) {
+            sample = sample.with(Figure.valueOf(words[i]), Double.parseDouble(words[i + 1]));
+        }
+        return sample;
     }
 }

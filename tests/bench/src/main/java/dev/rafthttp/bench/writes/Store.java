@@ -2,14 +2,16 @@ package dev.rafthttp.bench.writes;
 
 import java.io.IOException;
 
-/** Three members of a replicated store. They live until the store is closed, and are idle between measurements. */
-public interface Store extends AutoCloseable {
+/** Three members of a replicated store. They run until the store is closed. */
+interface Store extends AutoCloseable {
+
+    /** What it took to start the store and elect a leader. */
+    Sample startup();
 
     /**
-     * Writes for a time.
+     * Writes to the leader for a time.
      *
-     * @param writers how many clients write at the same time
-     * @throws IllegalStateException if a write fails, for example because the leader has changed
+     * @param writers the number of concurrent clients
      */
     Sample measure(int writers, int seconds) throws IOException, InterruptedException;
 

@@ -3,40 +3,21 @@ package dev.rafthttp.bench.writes;
 import dev.rafthttp.bench.library.MicroRaftOverGrpc;
 import dev.rafthttp.bench.library.MicroRaftOverRafthttp;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Locale;
 
-/** The stores that can be compared. */
+/** The stores that can be compared: {@code examples/go-raft} and MicroRaft, each with several transports. */
 public enum StoreKind {
-    GO_SIDECAR("examples/go-raft through sidecars") {
-        @Override
-        public Store open(int size) throws IOException, InterruptedException {
-            return new GoStore(GoTransport.SIDECAR, size);
-        }
-    },
-    GO_ETCD("examples/go-raft with etcd's transport") {
-        @Override
-        public Store open(int size) throws IOException, InterruptedException {
-            return new GoStore(GoTransport.ETCD, size);
-        }
-    },
-    GO_POST("examples/go-raft with one POST per message") {
-        @Override
-        public Store open(int size) throws IOException, InterruptedException {
-            return new GoStore(GoTransport.POST, size);
-        }
-    },
-    MICRORAFT("MicroRaft over rafthttp") {
-        @Override
-        public Store open(int size) throws IOException, InterruptedException {
-            return new LibraryStore(MicroRaftOverRafthttp.class, size);
-        }
-    },
-    MICRORAFT_GRPC("MicroRaft over gRPC") {
-        @Override
-        public Store open(int size) throws IOException, InterruptedException {
-            return new LibraryStore(MicroRaftOverGrpc.class, size);
-        }
-    };
+    /** etcd's transport, in the store's process. */
+    GO_ETCD("etcd"),
+    /** etcd's transport through an HAProxy beside each member: the least that the two hops of any sidecar cost. */
+    GO_HAPROXY("HAProxy"),
+    /** A sidecar beside each member, which is what the store is written for. */
+    GO_SIDECAR("sidecars"),
+    /** One request per message, from store to store. */
+    GO_POST("POST per message"),
+    MICRORAFT("MicroRaft, rafthttp"),
+    MICRORAFT_GRPC("MicroRaft, gRPC");
 
     private final String title;
 
@@ -44,20 +25,31 @@ public enum StoreKind {
         this.title = title;
     }
 
-    /** What it is, for a table. */
-    public String title() {
+    /** The heading of its column. */
+    String title() {
         return title;
     }
 
+    /** Whether it runs on a JVM, and so needs a warm-up. */
+    boolean hasJvm() {
+        return this == GO_SIDECAR || this == MICRORAFT || this == MICRORAFT_GRPC;
+    }
+
     /**
-     * Starts it, and returns when it has a leader.
+     * Starts the store, and returns when it has a leader.
      *
      * @param size bytes of each value that is written
-     * @throws IOException if it cannot be built or started
+     * @param launcher starts the sidecars
      */
-    public abstract Store open(int size) throws IOException, InterruptedException;
+    Store open(LogLocation log, int size, Path launcher) throws IOException {
+        return switch (this) {
+            case GO_ETCD, GO_HAPROXY, GO_SIDECAR, GO_POST -> new GoStore(this, log, size, launcher);
+            case MICRORAFT -> new LibraryStore(MicroRaftOverRafthttp.class, log, size);
+            case MICRORAFT_GRPC -> new LibraryStore(MicroRaftOverGrpc.class, log, size);
+        };
+    }
 
-    /** The name that users write. */
+    /** The name on the command line. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

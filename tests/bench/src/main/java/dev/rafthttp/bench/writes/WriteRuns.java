@@ -1,78 +1,77 @@
 package dev.rafthttp.bench.writes;
 
-import dev.rafthttp.bench.link.SidecarProcess;
-import dev.rafthttp.bench.measure.Lines;
+import static dev.rafthttp.bench.writes.Figure.CPU;
+import static dev.rafthttp.bench.writes.Figure.P50;
+import static dev.rafthttp.bench.writes.Figure.P99;
+import static dev.rafthttp.bench.writes.Figure.PROXY_CPU;
+import static dev.rafthttp.bench.writes.Figure.RESIDENT;
+import static dev.rafthttp.bench.writes.Figure.START_CPU;
+import static dev.rafthttp.bench.writes.Figure.START_SECONDS;
+import static dev.rafthttp.bench.writes.Figure.WAKE_UPS;
+import static dev.rafthttp.bench.writes.Figure.WRITES;
+
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.EnumMap;
-import java.util.LinkedHashMap;
+import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 
 /**
- * Writes to several stores in turn. All stores live until the last round has ended, and only one of them is written to at a
- * time.
+ * Measures several stores in turn. In each round, each store is started anew and has the machine to itself.
  *
  * @param writers the numbers of concurrent clients to measure with
  * @param size bytes of each value
- * @param seconds of each measurement
+ * @param firstSeconds the measurement that begins as soon as there is a leader; 0 for none
+ * @param warmUpSeconds further writing with the most clients, for the JIT compiler
+ * @param seconds each measurement after that
+ * @param launcher starts the sidecars
  */
-public record WriteRuns(List<Integer> writers, int size, int seconds, int rounds, int warmUpSeconds) {
-    /** The median of the rounds for each case. */
-    public Map<Case, Sample> measure(List<StoreKind> kinds, PrintWriter progress)
-            throws IOException, InterruptedException {
-        if (kinds.contains(StoreKind.GO_SIDECAR)) {
-            SidecarProcess.build();
-        }
-        Map<StoreKind, Store> stores = new EnumMap<>(StoreKind.class);
-        try {
-            for (StoreKind kind : kinds) {
-                Store store = kind.open(size);
-                stores.put(kind, store);
-                if (warmUpSeconds > 0) {
-                    store.measure(Collections.max(writers), warmUpSeconds);
-                }
-            }
-            return runRounds(stores, progress);
-        } finally {
-            stores.values().forEach(Store::close);
-        }
+public record WriteRuns(
+        List<Integer> writers, int size, int firstSeconds, int warmUpSeconds, int seconds, int rounds, Path launcher) {
+
+    /** Fewer clients take other paths through the code, but most of it is compiled by then. */
+    private static final int LATER_WARM_UP_DIVISOR = 5;
+
+    public WriteRuns {
+        writers = writers.stream().distinct().sorted(Comparator.reverseOrder()).toList();
     }
 
-    private Map<Case, Sample> runRounds(Map<StoreKind, Store> stores, PrintWriter progress)
+    /** @param progress gets a line for each measurement */
+    public WriteTable measure(List<StoreKind> kinds, LogLocation log, PrintWriter progress)
             throws IOException, InterruptedException {
-        Map<Case, List<Sample>> samples = new LinkedHashMap<>();
+        WriteTable table = new WriteTable(log.title(), kinds, progress);
         for (int round = 0; round < rounds; round++) {
-            for (int number : writers) {
-                for (Map.Entry<StoreKind, Store> store : stores.entrySet()) {
-                    Case row = new Case(number, store.getKey());
-                    Sample sample = store.getValue().measure(number, seconds);
-                    samples.computeIfAbsent(row, first -> new ArrayList<>()).add(sample);
-                    progress.println(row.line(sample));
-                    progress.flush();
+            for (StoreKind kind : kinds) {
+                try (Store store = kind.open(log, size, launcher)) {
+                    measure(kind, store, table);
                 }
             }
         }
-        Map<Case, Sample> medians = new LinkedHashMap<>();
-        samples.forEach((row, all) -> medians.put(row, Sample.median(all)));
-        return medians;
+        return table;
     }
 
-    /** One store with one number of clients. */
-    public record Case(int writers, StoreKind kind) {
-        /** A row of a Markdown table. */
-        public String line(Sample sample) {
-            return Lines.format(
-                    "| %d | %s | %,.0f | %.2f | %.2f | %.0f | %.0f |",
-                    writers,
-                    kind.title(),
-                    sample.writesASecond(),
-                    sample.p50Micros() / 1e3,
-                    sample.p99Micros() / 1e3,
-                    sample.cpuMicros(),
-                    sample.sidecarsMicros());
+    private void measure(StoreKind kind, Store store, WriteTable table) throws IOException, InterruptedException {
+        int most = writers.get(0);
+        table.add(kind, "Start", store.startup(), START_SECONDS, START_CPU);
+        if (firstSeconds > 0) {
+            String phase = phase(most) + ", first " + firstSeconds + " s";
+            table.add(kind, phase, store.measure(most, firstSeconds), WRITES, P99);
         }
+        for (int number : writers) {
+            int warmUp = number == most ? warmUpSeconds : warmUpSeconds / LATER_WARM_UP_DIVISOR;
+            if (kind.hasJvm() && warmUp > 0) {
+                store.measure(number, warmUp);
+            }
+            // Concurrent writes share their wake-ups, and the most writers need the most memory.
+            Figure[] figures = number == 1
+                    ? new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, WAKE_UPS}
+                    : new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, RESIDENT};
+            table.add(kind, phase(number), store.measure(number, seconds), figures);
+        }
+    }
+
+    /** The name in a {@link WriteTable} of the warm measurement with this number of clients. */
+    public static String phase(int writers) {
+        return writers + (writers == 1 ? " writer" : " writers");
     }
 }

@@ -8,7 +8,7 @@ interface Writer {
     /**
      * Writes once, and waits until the write has been acknowledged.
      *
-     * @throws IOException if it is refused
+     * @throws IOException if it is rejected
      */
     void write() throws IOException;
 }

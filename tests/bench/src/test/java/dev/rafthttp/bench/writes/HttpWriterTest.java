@@ -8,10 +8,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.HdrHistogram.Histogram;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,10 +19,10 @@ class HttpWriterTest {
     private static final int SIZE = 100;
 
     /** The paths that were written to, in their order. */
-    private final List<String> written = new ArrayList<>();
+    private final List<String> written = new CopyOnWriteArrayList<>();
 
     private HttpServer server;
-    private int status = 200;
+    private volatile int status = 200;
 
     @BeforeEach
     void start() throws IOException {
@@ -52,18 +50,22 @@ class HttpWriterTest {
     @Test
     void shouldWriteAgainOnTheSameConnectionWhenTheStoreHasResponded() throws Exception {
         try (HttpWriter writer = writer()) {
-            Histogram latencies = WriteLatencies.measure(List.of(writer), TimeUnit.MILLISECONDS.toNanos(20));
+            writer.write();
+            writer.write();
 
-            assertThat(latencies.getTotalCount()).isEqualTo(written.size()).isPositive();
-            assertThat(written).containsOnly("PUT /kv/one");
+            assertThat(written).containsExactly("PUT /kv/one", "PUT /kv/one");
         }
     }
 
     @Test
-    void shouldFailWithTheResponseWhenTheStoreRefuses() throws Exception {
+    void shouldFailOnlyThatWriteWhenTheStoreRejectsIt() throws Exception {
         status = 503;
         try (HttpWriter writer = writer()) {
             assertThatThrownBy(writer::write).isInstanceOf(IOException.class).hasMessageContaining("503");
+
+            status = 200;
+            writer.write();
+            assertThat(written).hasSize(2);
         }
     }
 }

@@ -8,13 +8,18 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /** A directory for the files of a process, which is deleted with all that is in it. */
-public record TemporaryFolder(Path path) implements AutoCloseable {
+public record TemporaryDirectory(Path path) implements AutoCloseable {
 
-    public static TemporaryFolder create() {
+    /** Creates one in the system's temporary directory. */
+    public static TemporaryDirectory create() {
+        return in(Path.of(System.getProperty("java.io.tmpdir")));
+    }
+
+    public static TemporaryDirectory in(Path parent) {
         try {
-            return new TemporaryFolder(Files.createTempDirectory("rafthttp-bench"));
+            return new TemporaryDirectory(Files.createTempDirectory(parent, "rafthttp-bench"));
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create a temporary directory", e);
+            throw new UncheckedIOException("cannot create a temporary directory in " + parent, e);
         }
     }
 

@@ -1,0 +1,64 @@
+package dev.rafthttp.bench.writes;
+
+import dev.rafthttp.testkit.WriteLoad;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.HdrHistogram.Histogram;
+
+/**
+ * The outcome of a {@link WriteLoad} without pauses.
+ *
+ * @param latencies of the acknowledged writes, in nanoseconds
+ * @param nanos the duration of the load
+ */
+record TimedWrites(Histogram latencies, long failed, long nanos) {
+    private static final int DIGITS = 3;
+
+    /**
+     * Writes for a time, and at least once with each client.
+     *
+     * @throws IllegalStateException if no write was acknowledged
+     */
+    static TimedWrites run(List<? extends Writer> writers, int seconds) throws InterruptedException {
+        List<Histogram> histograms = new ArrayList<>();
+        List<WriteLoad.Client> clients = new ArrayList<>();
+        for (Writer writer : writers) {
+            Histogram latencies = new Histogram(DIGITS);
+            histograms.add(latencies);
+            clients.add(number -> {
+                long start = System.nanoTime();
+                writer.write();
+                latencies.recordValue(System.nanoTime() - start);
+            });
+        }
+        long start = System.nanoTime();
+        WriteLoad load = WriteLoad.start(clients, Duration.ZERO);
+        try (load) {
+            TimeUnit.SECONDS.sleep(seconds);
+        }
+        long nanos = System.nanoTime() - start;
+        if (load.acknowledged() == 0) {
+            throw new IllegalStateException("all " + load.refused() + " writes failed");
+        }
+        Histogram all = new Histogram(DIGITS);
+        histograms.forEach(all::add);
+        return new TimedWrites(all, load.refused(), nanos);
+    }
+
+    /** Divides a total by the number of acknowledged writes. */
+    double perWrite(double total) {
+        return total / latencies.getTotalCount();
+    }
+
+    /** @param cpuNanos what the store's processes used during the load */
+    Sample sample(long cpuNanos) {
+        return new Sample(Map.of(), failed)
+                .with(Figure.WRITES, latencies.getTotalCount() / (nanos / 1e9))
+                .with(Figure.P50, latencies.getValueAtPercentile(50) / 1e6)
+                .with(Figure.P99, latencies.getValueAtPercentile(99) / 1e6)
+                .with(Figure.CPU, perWrite(cpuNanos / 1e3));
+    }
+}

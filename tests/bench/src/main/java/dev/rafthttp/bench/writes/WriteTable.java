@@ -1,0 +1,118 @@
+package dev.rafthttp.bench.writes;
+
+import dev.rafthttp.bench.measure.Lines;
+import dev.rafthttp.bench.measure.Median;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Collects the samples of all rounds, and formats their medians as a Markdown table with a column per store. */
+public final class WriteTable {
+    private static final List<Ratio> RATIOS = List.of(
+            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_HAPROXY),
+            new Ratio(StoreKind.GO_SIDECAR, StoreKind.GO_ETCD),
+            new Ratio(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC));
+
+    private final String title;
+    private final List<StoreKind> kinds;
+    private final List<Ratio> ratios;
+    private final PrintWriter progress;
+
+    /** For each row and store, the value of each round. */
+    private final Map<Row, Map<StoreKind, List<Double>>> rows = new LinkedHashMap<>();
+
+    private final Map<StoreKind, Long> failedWrites = new EnumMap<>(StoreKind.class);
+
+    private record Row(String phase, Figure figure) {}
+
+    private record Ratio(StoreKind ours, StoreKind baseline) {}
+
+    WriteTable(String title, List<StoreKind> kinds, PrintWriter progress) {
+        this.title = title;
+        this.kinds = List.copyOf(kinds);
+        this.progress = progress;
+        ratios = RATIOS.stream()
+                .filter(ratio -> kinds.contains(ratio.ours()) && kinds.contains(ratio.baseline()))
+                .toList();
+    }
+
+    /** Adds one round's sample to the rows of these figures. */
+    void add(StoreKind kind, String phase, Sample sample, Figure... figures) {
+        StringBuilder line = new StringBuilder(title + "; " + kind.title() + "; " + phase);
+        for (Figure figure : figures) {
+            Map<StoreKind, List<Double>> row =
+                    rows.computeIfAbsent(new Row(phase, figure), first -> new EnumMap<>(StoreKind.class));
+            Double value = sample.figures().get(figure);
+            if (value != null) {
+                row.computeIfAbsent(kind, first -> new ArrayList<>()).add(value);
+                line.append("; ").append(figure.title()).append(": ").append(Lines.number(value));
+            }
+        }
+        failedWrites.merge(kind, sample.failedWrites(), Long::sum);
+        progress.println(line);
+        progress.flush();
+    }
+
+    /**
+     * The median of the rounds.
+     *
+     * @throws IllegalArgumentException if that was not measured
+     */
+    public double median(StoreKind kind, String phase, Figure figure) {
+        return Median.of(values(new Row(phase, figure), kind));
+    }
+
+    /** The table. A ratio is the median of the ratios within each round, which cancels a drift of the machine. */
+    public String markdown() {
+        StringBuilder table = new StringBuilder(line(
+                title,
+                kinds.stream().map(StoreKind::title),
+                ratios.stream().map(ratio -> "÷ " + ratio.baseline().title())));
+        table.append("|---|")
+                .append("---:|".repeat(kinds.size() + ratios.size()))
+                .append('\n');
+        rows.forEach((row, byStore) -> {
+            if (!byStore.isEmpty()) {
+                table.append(line(
+                        row.phase() + ": " + row.figure().title(),
+                        kinds.stream().map(kind -> cell(row, kind)),
+                        ratios.stream().map(ratio -> cell(row, ratio))));
+            }
+        });
+        return table.append(line(
+                        "Failed writes in all rounds",
+                        kinds.stream().map(kind -> String.valueOf(failedWrites.get(kind))),
+                        ratios.stream().map(ratio -> "")))
+                .toString();
+    }
+
+    private static String line(String heading, Stream<String> values, Stream<String> ratios) {
+        return "| " + heading + " | "
+                + String.join(" | ", Stream.concat(values, ratios).toList()) + " |\n";
+    }
+
+    private String cell(Row row, StoreKind kind) {
+        List<Double> values = values(row, kind);
+        return values.isEmpty() ? "" : Lines.number(Median.of(values));
+    }
+
+    private String cell(Row row, Ratio ratio) {
+        List<Double> ours = values(row, ratio.ours());
+        List<Double> theirs = values(row, ratio.baseline());
+        // The kernel counts CPU time in ticks of 10 ms, and HAProxy may start in less.
+        List<Double> quotients = IntStream.range(0, Math.min(ours.size(), theirs.size()))
+                .filter(round -> theirs.get(round) > 0)
+                .mapToObj(round -> ours.get(round) / theirs.get(round))
+                .toList();
+        return quotients.isEmpty() ? "" : Lines.number(Median.of(quotients)) + " ×";
+    }
+
+    private List<Double> values(Row row, StoreKind kind) {
+        return rows.getOrDefault(row, Map.of()).getOrDefault(kind, List.of());
+    }
+}
