@@ -1,7 +1,7 @@
 # The image of rafthttp. docker build -t rafthttp . makes it from the sources, and needs nothing but docker.
 
 # Any image with Java 17 or later and bash; .ci/base-image makes one where none can be pulled.
-ARG BASE_IMAGE=eclipse-temurin:17-jre
+ARG BASE_IMAGE=eclipse-temurin:25-jre
 # Any image with Maven and a JDK, 17 or later.
 ARG BUILD_IMAGE=maven:3-eclipse-temurin-17
 
@@ -22,11 +22,10 @@ LABEL org.opencontainers.image.title="rafthttp" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=unpacked /opt/rafthttp /opt/rafthttp
 COPY deploy/docker/healthcheck /opt/rafthttp/bin/healthcheck
-COPY deploy/docker/rehearse /opt/rafthttp/bin/rehearse
-# What is killed is back the sooner: see docs/adr/0015-jvm-defaults.md.
-RUN ["/opt/rafthttp/bin/rehearse"]
+# Shortens every start: see docs/adr/0015-jvm-defaults.md.
+RUN ["/opt/rafthttp/bin/create-cache"]
 # A number, so that an orchestrator can see that it is not root; no such user has to exist. A volume that is new gets the
-# owner of the folder it is mounted at.
+# owner of the directory it is mounted at.
 COPY --from=unpacked --chown=65532:65532 /var/lib/rafthttp /var/lib/rafthttp
 COPY --from=unpacked --chown=65532:65532 /run/rafthttp /run/rafthttp
 USER 65532:65532

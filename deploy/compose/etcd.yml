@@ -18,8 +18,7 @@ x-relay-environment: &relay-environment
   RAFTHTTP_LISTEN_NODE: http://127.0.0.1:2381
   # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
-  # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
-  JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
+  JAVA_OPTS: -Xmx256m
 
 x-etcd: &etcd
   image: rafthttp-etcd

@@ -22,8 +22,7 @@ x-sidecar-environment: &sidecar-environment
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
   # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
-  # Quick to start: what is restarted is back in half the time, at a part of the peak speed, which three members do not need.
-  JAVA_OPTS: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
+  JAVA_OPTS: -Xmx256m
 
 x-node: &node
   image: rafthttp-${RAFT_NODE:-go}-raft

@@ -34,6 +34,11 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
+      <source>src/main/bin/create-cache</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
       <source>${project.basedir}/../../LICENSE</source>
       <fileMode>0644</fileMode>
     </file>

@@ -38,7 +38,6 @@ public final class Main {
         Security.setProperty("networkaddress.cache.ttl", KEEP_ADDRESSES_SECONDS);
         Security.setProperty("networkaddress.cache.negative.ttl", KEEP_ADDRESSES_SECONDS);
         Thread.setDefaultUncaughtExceptionHandler(Main::uncaught);
-        ClassArchive.makeIfMissing();
         CountDownLatch stop = new CountDownLatch(1);
         CompletableFuture<Integer> status = new CompletableFuture<>();
         Shutdown.onSignal(stop::countDown, status);

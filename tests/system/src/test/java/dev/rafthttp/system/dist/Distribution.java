@@ -5,6 +5,7 @@ import dev.rafthttp.testkit.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -23,14 +24,24 @@ public final class Distribution {
         return unpacked.resolve("rafthttp-" + VERSION);
     }
 
-    /** A command with the launcher's own options for the JVM. It writes only beside the unpacked folder. */
+    /** A command with the launcher's own options for the JVM. It writes only beside the unpacked directory. */
     static Command rafthttp(Path home, List<String> arguments) {
-        return Command.of(Stream.concat(Stream.of(home.resolve("bin/rafthttp")), arguments.stream())
-                        .toList())
+        return command(home, Stream.concat(Stream.of(home.resolve("bin/rafthttp")), arguments.stream()));
+    }
+
+    /** Creates the start-up cache, as the image's build does. */
+    static void createCache(Path home) {
+        command(home, Stream.of(home.resolve("bin/create-cache")))
+                .timeout(Duration.ofMinutes(10))
+                .check();
+    }
+
+    /** Any program, in the directory and the environment of {@link #rafthttp}. */
+    static Command command(Path home, Stream<?> words) {
+        return Command.of(words.toList())
                 .in(home.getParent())
                 .withoutInheritedEnv()
                 .env("PATH", System.getenv("PATH"))
-                .env("JAVA_HOME", System.getProperty("java.home"))
-                .env("CACHE_DIRECTORY", home.resolveSibling("cache"));
+                .env("JAVA_HOME", System.getProperty("java.home"));
     }
 }

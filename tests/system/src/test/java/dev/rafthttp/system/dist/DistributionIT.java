@@ -11,7 +11,6 @@ import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -148,40 +147,6 @@ class DistributionIT {
     }
 
     @Test
-    void shouldTakeItsClassesFromTheArchiveWhenTheCommandHasOne() throws Exception {
-        Path program = home.resolve("bin/rafthttp");
-        Path archive = home.resolve("lib/decode.jsa");
-        Path loaded = folder.resolve("loaded");
-        Path capture = Files.write(folder.resolve("empty"), new byte[0]);
-        String[] decode = {"decode", "--stream=message", capture.toString()};
-        runWith(Map.of("JAVA_OPTS", "-XX:ArchiveClassesAtExit=" + archive), program, decode);
-
-        Result result = runWith(Map.of("JAVA_OPTS", "-Xlog:class+load:file=" + loaded), program, decode);
-
-        assertThat(result).isEqualTo(new Result(0, "", ""));
-        assertThat(loaded)
-                .content()
-                .containsPattern(
-                        "dev\\.rafthttp\\.internal\\.codec\\.MessageDecoder source: shared objects file \\(top\\)");
-
-        byte[] damaged = Files.readAllBytes(archive);
-        Arrays.fill(damaged, damaged.length / 8, damaged.length / 2, (byte) 0);
-        Files.delete(archive);
-        Files.write(archive, damaged);
-
-        assertThat(runWith(Map.of(), program, decode))
-                .as("with a damaged archive")
-                .isEqualTo(result);
-
-        Files.writeString(archive, "of another Java");
-
-        assertThat(runWith(Map.of(), program, decode))
-                .as("with an archive that is of no use")
-                .isEqualTo(result);
-        Files.delete(archive);
-    }
-
-    @Test
     void shouldStartWithZstdWhenThereIsNoTemporaryDirectory() throws Exception {
         Command sidecar = Command.of(
                         home.resolve("bin/rafthttp"),
@@ -192,7 +157,7 @@ class DistributionIT {
                         "--state-dir=" + folder.resolve("state"),
                         "--snapshot-dir=" + folder.resolve("snapshots"),
                         "--peer-compression=zstd")
-                .env("JAVA_OPTS", "-Xshare:auto -XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + folder.resolve("absent"));
+                .env("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + folder.resolve("absent"));
 
         try (ChildProcess running = sidecar.start(folder.resolve("zstd.log"))) {
             await().until(() -> running.output().contains("for its node at")
@@ -255,18 +220,18 @@ class DistributionIT {
     }
 
     @Test
-    void shouldCollectInParallelWhenNoCollectorIsNamed() throws Exception {
+    void shouldUseTheSerialCollectorWhenNoCollectorIsNamed() throws Exception {
         Path log = folder.resolve("collector-ours");
 
         Result result =
                 runWith(Map.of("JAVA_OPTS", "-Xlog:gc:file=" + log), home.resolve("bin/rafthttp"), "sidecar", "--help");
 
         assertThat(result.status()).isZero();
-        assertThat(log).content().contains("Using Parallel");
+        assertThat(log).content().contains("Using Serial");
     }
 
     @Test
-    void shouldCollectInParallelWhenOptionsOnlyLookLikeACollector() throws Exception {
+    void shouldUseTheSerialCollectorWhenOptionsOnlyLookLikeACollector() throws Exception {
         Path log = folder.resolve("collector-ours-too");
         String options = "-XX:+UseStringDeduplication -XX:MaxGCPauseMillis=200 -XX:+UseGCOverheadLimit"
                 + " -XX:+UseDynamicNumberOfGCThreads";
@@ -278,7 +243,7 @@ class DistributionIT {
                 "--help");
 
         assertThat(result.status()).isZero();
-        assertThat(log).content().contains("Using Parallel");
+        assertThat(log).content().contains("Using Serial");
     }
 
     @Test
@@ -286,13 +251,13 @@ class DistributionIT {
         Path log = folder.resolve("collector-named");
 
         Result result = runWith(
-                Map.of("JAVA_OPTS", "-Xlog:gc:file=" + log, "RAFTHTTP_JAVA_OPTS", "-XX:+UseSerialGC"),
+                Map.of("JAVA_OPTS", "-Xlog:gc:file=" + log, "RAFTHTTP_JAVA_OPTS", "-XX:+UseG1GC"),
                 home.resolve("bin/rafthttp"),
                 "sidecar",
                 "--help");
 
         assertThat(result.status()).isZero();
-        assertThat(log).content().contains("Using Serial");
+        assertThat(log).content().contains("Using G1");
     }
 
     @Test

@@ -11,21 +11,17 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The distribution as a service of a host: its unit for systemd, and its restarts. */
+/** The distribution as a service of a host: its unit for systemd. */
 @Tag("service")
 class ServiceIT {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final String SHARED = "source: shared objects file";
 
     /** Simulates systemd: prints each notification with the status of the API at that moment. */
     private static final String SUPERVISOR = """
@@ -84,42 +80,6 @@ class ServiceIT {
                         .untilAsserted(() ->
                                 assertThat(systemd.output()).as(relay.output()).contains("READY=1 200"));
             }
-        }
-    }
-
-    @Test
-    void shouldStartFromAnArchiveOfItsClassesWhenItWasKilledAndAgainAfterAnUpgrade() throws IOException {
-        assertThat(sourceOfClasses(true)).as("first start").doesNotContain(SHARED);
-        assertThat(sourceOfClasses(false)).as("second start").contains(SHARED);
-
-        try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
-            Files.setLastModifiedTime(jars.sorted().findFirst().orElseThrow(), FileTime.from(Instant.now()));
-        }
-
-        assertThat(sourceOfClasses(true)).as("with other jars").doesNotContain(SHARED);
-        assertThat(sourceOfClasses(false)).as("the start after it").contains(SHARED);
-        try (Stream<Path> files = Files.list(home.resolveSibling("cache"))) {
-            assertThat(files.map(file -> file.getFileName().toString().replaceAll("\\d", "")))
-                    .containsExactlyInAnyOrder("lock", "relay-.jsa");
-        }
-    }
-
-    /** Starts a relay and kills it. Returns the line that says where the JVM took the main class from. */
-    private String sourceOfClasses(boolean makesArchive) throws IOException {
-        Path loaded = Files.createTempFile(folder, "loaded", "");
-        // A run that is not to make an archive is killed long before it would.
-        String options = "-Xlog:class+load:file=" + loaded + (makesArchive ? " -Drafthttp.cds.delay=3" : "");
-        try (ChildProcess relay = relay().env("JAVA_OPTS", options).start(Files.createTempFile(folder, "log", ""))) {
-            relay.awaitHealthy(api);
-            if (makesArchive) {
-                await().atMost(PATIENCE)
-                        .untilAsserted(() -> assertThat(relay.output()).contains("the next start is quicker"));
-            }
-        }
-        try (Stream<String> lines = Files.lines(loaded)) {
-            return lines.filter(line -> line.contains(" dev.rafthttp.cli.Main "))
-                    .findFirst()
-                    .orElseThrow();
         }
     }
 }

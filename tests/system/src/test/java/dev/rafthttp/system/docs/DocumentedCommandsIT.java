@@ -48,15 +48,11 @@ class DocumentedCommandsIT {
     @BeforeAll
     static void unpack() throws Exception {
         home = Distribution.unpack(folder);
-        keepClasses();
+        archiveClasses();
     }
 
-    /**
-     * Lets Java keep the classes of a sidecar, as docs/guides/installation.md says: each of the many starts that follow takes two thirds of
-     * the time. The other commands of the same class path use most of these classes.
-     */
-    private static void keepClasses() throws Exception {
-        Path archive = home.resolve("lib/sidecar.jsa");
+    /** Shortens the many starts that follow by a third. It takes a fraction of the time of {@code bin/create-cache}. */
+    private static void archiveClasses() throws Exception {
         URI node = FreeUrls.next();
         Command command = Command.of(
                         home.resolve("bin/rafthttp"),
@@ -69,13 +65,14 @@ class DocumentedCommandsIT {
                 .in(folder)
                 .env("JAVA_HOME", System.getProperty("java.home"))
                 .env("RAFTHTTP_JAVA_OPTS", JVM)
-                .env("JAVA_OPTS", "-XX:ArchiveClassesAtExit=" + archive);
+                .env("JAVA_OPTS", "-XX:ArchiveClassesAtExit=" + classArchive());
         try (ChildProcess sidecar = command.start(folder.resolve("sidecar-of-the-archive"))) {
             sidecar.awaitHealthy(node).terminate();
         }
-        for (String other : List.of("relay", "status", "tap")) {
-            Files.createLink(archive.resolveSibling(other + ".jsa"), archive);
-        }
+    }
+
+    private static Path classArchive() {
+        return folder.resolve("classes.jsa");
     }
 
     static List<String> pages() throws IOException {
@@ -108,7 +105,7 @@ class DocumentedCommandsIT {
         environment.put("PATH", curl(scratch) + ":" + System.getenv("PATH"));
         environment.put("JAVA_HOME", System.getProperty("java.home"));
         environment.put("LC_ALL", "C.UTF-8");
-        environment.put("RAFTHTTP_JAVA_OPTS", JVM);
+        environment.put("RAFTHTTP_JAVA_OPTS", JVM + " -Xlog:cds*=off -XX:SharedArchiveFile=" + classArchive());
         try (PageRun run = new PageRun(page, workTree(), scratch, environment)) {
             for (CommandBlock block : blocks) {
                 run.run(block);
