@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.util;
+package dev.rafthttp.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,6 @@
-package dev.rafthttp.internal.util;
+package dev.rafthttp.support;
 
+import dev.rafthttp.internal.util.FatalErrors;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -7,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs tasks in order, on at most a given number of another executor's threads. Any thread; guarded by its own lock. */
+/** Starts tasks in order, on at most a given number of another executor's threads. Thread-safe. */
 public final class LimitedExecutor implements Executor {
 
     private static final Logger LOG = LoggerFactory.getLogger(LimitedExecutor.class);
@@ -19,6 +20,8 @@ public final class LimitedExecutor implements Executor {
     private int threads;
 
     /**
+     * Creates an executor whose queue is unbounded.
+     *
      * @param executor must not throw
      * @param maxThreads 1 or more
      */
@@ -45,7 +48,7 @@ public final class LimitedExecutor implements Executor {
                 task.run();
             } catch (RuntimeException | Error e) {
                 FatalErrors.report(e);
-                LOG.error("a task of the transport failed", e);
+                LOG.error("a task failed", e);
             }
         }
     }
