@@ -1,5 +1,7 @@
 package dev.rafthttp;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The ID of a Raft member: an unsigned 64-bit number, printed as etcd prints it.
  *
@@ -24,6 +26,17 @@ public record MemberId(long value) implements Comparable<MemberId> {
     }
 
     /** Orders IDs as unsigned numbers. */
+    // Written out because IDs are looked up for every message, and the generated methods are slow until C2 compiles them.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof MemberId id && id.value == value;
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(value);
+    }
+
     @Override
     public int compareTo(MemberId other) {
         return Long.compareUnsigned(value, other.value);

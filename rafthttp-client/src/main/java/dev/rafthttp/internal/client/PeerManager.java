@@ -35,16 +35,18 @@ import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +76,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     private final AtomicBoolean closing = new AtomicBoolean();
 
     // Changed under this.
-    private final Map<MemberId, PeerConnections> peers = new ConcurrentSkipListMap<>();
+    private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
     private volatile State state = State.NEW;
     private final Set<MemberId> introduced = new HashSet<>();
 
@@ -347,8 +349,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public TransportStatus status() {
-        List<PeerStatus> statuses =
-                peers.values().stream().map(each -> each.peer().status()).toList();
+        List<PeerStatus> statuses = all().stream().map(Peer::status).toList();
         return new TransportStatus(config.memberId(), config.clusterId(), statuses, runtime.removal());
     }
 
@@ -426,7 +427,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public List<Peer> all() {
-        return peers.values().stream().map(PeerConnections::peer).toList();
+        return peers.values().stream().map(PeerConnections::peer).sorted(Comparator.comparing(Peer::id)).toList();
     }
 
     @Override
@@ -506,6 +507,6 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public String toString() {
-        return "peers of member " + config.memberId() + ", " + state + ": " + peers.keySet();
+        return "peers of member " + config.memberId() + ", " + state + ": " + new TreeSet<>(peers.keySet());
     }
 }
