@@ -15,6 +15,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.internal.config.Capacities;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
@@ -165,6 +166,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private @Nullable ReceiveBudget receiveBudget;
         private AccessLimits access = AccessLimits.OF_JVM;
         private @Nullable Executor executor;
+        private @Nullable EventLoop eventLoop;
         private @Nullable ScheduledExecutorService scheduler;
 
         private Builder(MemberId member, ClusterId cluster) {
@@ -451,10 +453,19 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * 200 daemon threads.
          *
          * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The
-         *     client and each listening address keep a thread for their selector, and snapshots hold some
+         *     client and the server each keep a thread for their selector, and snapshots hold some
          */
         public Builder executor(Executor executor) {
             this.executor = requireNonNull(executor, "executor");
+            return this;
+        }
+
+        /**
+         * Serves the addresses of {@link #listen} on a loop that also has connectors of the application. Default: a
+         * loop of the transport's own.
+         */
+        public Builder eventLoop(EventLoop loop) {
+            eventLoop = requireNonNull(loop, "loop");
             return this;
         }
 
@@ -503,7 +514,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             ReceiveBudget budget = receiveBudget != null ? receiveBudget : new ReceiveBudget(limits.receiveBytes());
             TransportRuntime runtime =
                     new TransportRuntime(config(limits), callback, listeners, coupler, budget.memory);
-            JettyRaftTransport transport = new ListeningTransport(runtime, addresses, Optional.ofNullable(snapshots));
+            EventLoop loop = eventLoop != null ? eventLoop : new EventLoop(runtime.threads());
+            JettyRaftTransport transport = new ListeningTransport(runtime, loop, addresses, Optional.ofNullable(snapshots));
             peers.forEach(transport::addPeer);
             return transport;
         }

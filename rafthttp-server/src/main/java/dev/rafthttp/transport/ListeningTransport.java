@@ -1,6 +1,7 @@
 package dev.rafthttp.transport;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.server.RaftHttpServer;
@@ -29,12 +30,15 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     private final RaftHttpServer server;
 
     ListeningTransport(
-            TransportRuntime runtime, List<InetSocketAddress> addresses, Optional<SnapshotReceiver> snapshots) {
+            TransportRuntime runtime,
+            EventLoop loop,
+            List<InetSocketAddress> addresses,
+            Optional<SnapshotReceiver> snapshots) {
         super(runtime);
         this.runtime = runtime;
         uploads = snapshots.map(receiver -> new Uploads(runtime.environment(), receiver));
         servlets = new RaftServlets(runtime.environment(), this, uploads, runtime.tls());
-        server = new RaftHttpServer(runtime, servlets, addresses);
+        server = new RaftHttpServer(runtime, loop, servlets, addresses);
     }
 
     @Override

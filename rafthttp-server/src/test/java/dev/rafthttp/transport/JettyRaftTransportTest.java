@@ -161,7 +161,7 @@ class JettyRaftTransportTest {
 
                 await().during(Duration.ofMillis(200))
                         .untilAsserted(() ->
-                                assertThat(waiting).isNotEmpty().allMatch(name -> name.startsWith("server selector")));
+                                assertThat(waiting).isNotEmpty().allMatch(name -> name.equals("event loop")));
             } finally {
                 released.countDown();
             }

@@ -7,6 +7,7 @@ import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
+import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.raftpb.Message;
@@ -76,7 +77,8 @@ public final class Relay implements Service {
                 new RelayStatus(options.topology(), membership, this::unrouted, proxies, traffic, run),
                 ServerVersion.DEFAULT,
                 new MembersApi(options.topology(), membership, id -> watcher.flatMap(cluster -> cluster.nameOf(id))),
-                UnaryOperator.identity());
+                UnaryOperator.identity(),
+                ServiceThreads.named("api"));
     }
 
     /** The directory for the uploads of other relays, if there are any and the quota is not 0. */

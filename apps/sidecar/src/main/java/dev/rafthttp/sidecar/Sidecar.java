@@ -11,6 +11,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
@@ -44,6 +45,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.util.component.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +57,7 @@ public final class Sidecar implements Service {
     private static final Duration SNAPSHOT_MAX_AGE = Duration.ofDays(1);
 
     private final SidecarOptions options;
+    private final ServiceThreads threads = ServiceThreads.named("sidecar");
     private final Directories folders;
     private final NodeInbox inbox;
     private final Instruments instruments;
@@ -128,7 +131,7 @@ public final class Sidecar implements Service {
                 new MessagesApi(outgoing, link),
                 new PeersApi(peers, cluster.dialect()),
                 new SnapshotsApi(snapshots, snapshotStore, SNAPSHOT_MAX_AGE));
-        api = new AdminApi(options.api(), instruments, status, cluster.version(), endpoints, around);
+        api = new AdminApi(options.api(), instruments, status, cluster.version(), endpoints, around, threads);
     }
 
     private Function<Envelope, CompletionStage<Void>> deliverWith(FaultInjector faults) {
@@ -155,6 +158,8 @@ public final class Sidecar implements Service {
                 .peerDialect(cluster.dialect())
                 .serverVersion(cluster.version())
                 .groups(true)
+                .executor(threads.pool())
+                .eventLoop(threads.loop())
                 .closeTimeout(options.grace())
                 .listener(instruments.metrics().of(options.member()))
                 .listener(node.metrics())
@@ -177,6 +182,7 @@ public final class Sidecar implements Service {
     @Override
     public void start() {
         api.bind();
+        LifeCycle.start(threads.pool());
         try {
             transport.start();
         } catch (UncheckedIOException e) {
@@ -256,6 +262,7 @@ public final class Sidecar implements Service {
         api.detach();
         transport.close();
         api.close();
+        LifeCycle.stop(threads.pool());
         folders.close();
     }
 }

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.CloseDeadline;
+import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.spi.relay.StreamCoupler;
@@ -173,7 +174,7 @@ public final class TransportRuntime implements AutoCloseable {
             throw new IllegalStateException(
                     "the executor of member " + config.memberId() + " has started no task within "
                             + config.timers().streamTimeout().toMillis()
-                            + " ms: the client and each listening address keep one of its threads, so it needs more, as a cached pool has");
+                            + " ms: the client and the server each keep one of its threads, so it needs more, as a cached pool has");
         }
     }
 
@@ -182,7 +183,7 @@ public final class TransportRuntime implements AutoCloseable {
      * on a new thread, and this returns at once.
      */
     public void runShutdown(Runnable steps) {
-        if (ownThreads.includesCurrent()) {
+        if (ownThreads.includesCurrent() || EventLoopThread.isCurrent()) {
             Thread closer = new Thread(steps, name() + "-close");
             closer.setDaemon(true);
             closer.start();

@@ -9,6 +9,7 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.spi.Reopening;
@@ -16,6 +17,7 @@ import dev.rafthttp.spi.StreamType;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * A sender that finds the lane idle writes its message itself, which has the lowest latency. While a write is under way, senders
  * only queue, so batches form when the network is slower than they are. On a fast network writes complete at once, so a lane that
  * was written a moment ago is left to the {@link WriteScheduler}; messages gather while its thread wakes up.
+ *
+ * <p>A selector's thread, which forwards or responds to what it reads, hands nothing over: it writes once after all its reads.
  */
 final class StreamWriter {
 
@@ -59,6 +63,11 @@ final class StreamWriter {
     private final Flusher flusher;
     private final QueueAge age;
     private final Phase unattached;
+
+    /** Whether a selector's thread will write the lane when it has finished reading. */
+    private final AtomicBoolean isFlushDeferred = new AtomicBoolean();
+
+    private final Runnable deferredFlush = this::flushDeferred;
 
     // Written in the mailbox, and read by senders and for the status.
     private volatile Phase phase;
@@ -129,11 +138,20 @@ final class StreamWriter {
         if (queue.messages() == 0) {
             return;
         }
-        if (flusher.isIdle() && (!isAttached() || isForSender(clock.nanoTime()))) {
+        if (EventLoopThread.isCurrent()) {
+            if (!isFlushDeferred.get() && !isFlushDeferred.getAndSet(true)) {
+                EventLoopThread.defer(deferredFlush);
+            }
+        } else if (flusher.isIdle() && (!isAttached() || isForSender(clock.nanoTime()))) {
             flusher.signal();
         } else {
             flusher.signalLater();
         }
+    }
+
+    private void flushDeferred() {
+        isFlushDeferred.set(false);
+        flusher.signal();
     }
 
     private boolean isForSender(long now) {

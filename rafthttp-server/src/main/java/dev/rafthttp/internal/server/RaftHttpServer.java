@@ -1,7 +1,8 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -12,7 +13,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,6 @@ import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,6 +57,7 @@ public final class RaftHttpServer implements AutoCloseable {
     private final TransportConfig config;
     private final RaftServlets servlets;
     private final TransportRuntime runtime;
+    private final EventLoop loop;
     private final Clock clock;
     private final List<InetSocketAddress> addresses;
 
@@ -73,7 +73,9 @@ public final class RaftHttpServer implements AutoCloseable {
      * @param runtime must be running from {@link #start} to {@link #close}
      * @param addresses where to listen; port 0 takes a free one
      */
-    public RaftHttpServer(TransportRuntime runtime, RaftServlets servlets, List<InetSocketAddress> addresses) {
+    public RaftHttpServer(
+            TransportRuntime runtime, EventLoop loop, RaftServlets servlets, List<InetSocketAddress> addresses) {
+        this.loop = loop;
         this.runtime = runtime;
         this.config = runtime.environment().config();
         this.servlets = servlets;
@@ -160,26 +162,17 @@ public final class RaftHttpServer implements AutoCloseable {
     private URI listen(Server server, InetSocketAddress address) {
         String where = address.getHostString() + ":" + address.getPort();
         try {
-            if (address.isUnresolved()) {
-                throw new UnknownHostException("unknown host");
-            }
             String host = address.getHostString();
-            ServerConnector connector = connectors.open(server, host, address.getPort());
+            EventLoopConnector connector = connectors.open(server, loop, host, address.getPort());
             server.addConnector(connector);
             // URI's constructor for parts would refuse some hosts that peers may have, by RFC 2396.
             return URI.create(connectors.scheme() + "://" + (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":"
                     + connector.getLocalPort());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot listen at " + where + ": " + reasonOf(e), e);
+            throw new UncheckedIOException("cannot listen at " + where + ": " + e.getMessage(), e);
         } catch (IllegalArgumentException e) {
             throw new UncheckedIOException(new IOException("cannot listen at " + where, e));
         }
-    }
-
-    /** Jetty wraps the system's reason, and itself says only that the bind failed. */
-    private static String reasonOf(IOException failure) {
-        Throwable reason = failure.getCause() instanceof IOException cause ? cause : failure;
-        return String.valueOf(reason.getMessage());
     }
 
     /** Where the server listens, with the ports that were taken. Empty before the start and after the close. */
@@ -197,10 +190,9 @@ public final class RaftHttpServer implements AutoCloseable {
         return connectors.refusedRequests();
     }
 
-    /** The selector threads, by a description; none unless the server runs. */
+    /** The loop's thread, by a description; none unless the server runs. */
     public Map<String, Executor> selectors() {
-        Server server = jetty;
-        return server == null ? Map.of() : Selectors.of("server", server);
+        return jetty == null ? Map.of() : Map.of("event loop", loop);
     }
 
     /** How many connections of peers are open now. */
@@ -241,10 +233,9 @@ public final class RaftHttpServer implements AutoCloseable {
     private void stop(Server server, CloseDeadline deadline) {
         deadline.stop(
                 "rafthttp-" + config.memberId() + "-stop", "the server of member " + config.memberId(), server::stop);
-        connectors.close();
         for (Connector connector : server.getConnectors()) {
             // Stopping a server that never started does not close the connectors that were opened for it.
-            PeerConnectors.release((ServerConnector) connector);
+            ((EventLoopConnector) connector).unbind();
         }
     }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -54,7 +55,7 @@ class RaftHttpServerTest {
     }
 
     private RaftHttpServer server(InetSocketAddress... addresses) {
-        return new RaftHttpServer(runtime, member.servlets(), List.of(addresses));
+        return new RaftHttpServer(runtime, new EventLoop(runtime.threads()), member.servlets(), List.of(addresses));
     }
 
     private static InetSocketAddress free() {

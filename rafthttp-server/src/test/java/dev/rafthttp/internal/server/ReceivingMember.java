@@ -9,6 +9,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -130,7 +131,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         environment = runtime.environment();
         runtime.start();
         addPeer(peer);
-        server = new RaftHttpServer(runtime, servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+        server = new RaftHttpServer(runtime, new EventLoop(runtime.threads()), servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
         server.bind();
         server.start();
     }

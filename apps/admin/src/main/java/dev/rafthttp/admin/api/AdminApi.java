@@ -13,6 +13,7 @@ import dev.rafthttp.admin.http.Health;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.http.RejectionLog;
+import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.http.SnapshotRateApi;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
@@ -78,7 +79,8 @@ public final class AdminApi implements AutoCloseable {
             Subject subject,
             ServerVersion version,
             Handler endpoints,
-            UnaryOperator<Handler> around) {
+            UnaryOperator<Handler> around,
+            ServiceThreads threads) {
         this.instruments = instruments;
         this.subject = subject;
         events = new EventsApi(instruments.events());
@@ -88,7 +90,7 @@ public final class AdminApi implements AutoCloseable {
         health = new Health(subject::threads);
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);
-        server = new ApiServer(settings.listen(), settings.token(), settings.tls(), around.apply(all));
+        server = new ApiServer(settings.listen(), settings.token(), settings.tls(), around.apply(all), ApiSettings.MAX_CONNECTIONS, threads);
     }
 
     /**

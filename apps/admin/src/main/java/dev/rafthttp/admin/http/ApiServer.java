@@ -2,11 +2,13 @@ package dev.rafthttp.admin.http;
 
 import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.ApiSettings;
+import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.sidecarclient.protocol.SidecarAddress;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.support.LimitedExecutor;
 import dev.rafthttp.tls.PeerTls;
-import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,16 +19,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
-import org.eclipse.jetty.server.AbstractConnector;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.eclipse.jetty.util.HostPort;
-import org.eclipse.jetty.util.IO;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,16 +33,10 @@ public final class ApiServer implements AutoCloseable {
     /** The longest path of a Unix socket's directory: the socket is made in it as {@code .xyz/s}, before it gets its name. */
     public static final int MAX_UNIX_FOLDER_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
 
-    /** Connections that may wait to be accepted. With Java's 50, a burst of requests would lose a second to TCP. */
-    static final int BACKLOG = 1024;
-
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
 
-    /** An acceptor, a selector, and a few to work. */
-    private static final int THREADS = 16;
-
-    /** While nobody asks: the selector, and one to work. */
-    private static final int MIN_THREADS = 2;
+    /** How many threads of the pool may handle requests at once, so that the API cannot starve a transport. */
+    private static final int REQUEST_THREADS = 16;
 
     /** As much as Jetty's buffer pool keeps; a larger buffer would be allocated, and zeroed, for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
@@ -62,20 +54,9 @@ public final class ApiServer implements AutoCloseable {
     private final Duration lastBytes;
     private final Server jetty;
     private final GracefulHandler requests;
-    private final Listener listener;
+    private final EventLoopConnector connector;
+    private final Optional<UnixSocketFile> socketFile;
     private boolean isBound;
-
-    /** Where the server listens. */
-    interface Listener extends AutoCloseable {
-        /** Takes the address, before the server starts. */
-        void bind() throws IOException;
-
-        /** Lets clients in, after the server has started. */
-        void open() throws IOException;
-
-        @Override
-        void close();
-    }
 
     /**
      * Prepares a server; nothing listens before {@link #start}.
@@ -85,7 +66,7 @@ public final class ApiServer implements AutoCloseable {
      * @param tls for {@code https}: certificate and key, which are read again when they change
      */
     public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api) {
-        this(listen, token, tls, api, ApiSettings.MAX_CONNECTIONS);
+        this(listen, token, tls, api, ApiSettings.MAX_CONNECTIONS, ServiceThreads.named("api"));
     }
 
     /**
@@ -93,8 +74,8 @@ public final class ApiServer implements AutoCloseable {
      *
      * @param connections how many may be in use by those who may use the API. Unauthenticated clients may have half as many
      */
-    public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api, int connections) {
-        this(listen, api, users -> guarded(listen, token, users), LAST_BYTES, tls, connections);
+    public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api, int connections, ServiceThreads threads) {
+        this(listen, api, users -> guarded(listen, token, users), LAST_BYTES, tls, connections, threads);
         token.map(ApiToken::new).ifPresent(ApiToken::warnIfOthersMayUseItsFile);
     }
 
@@ -115,7 +96,7 @@ public final class ApiServer implements AutoCloseable {
 
     /** @param lastBytes how long requests may go on when it is closed */
     public ApiServer(URI listen, Handler api, Duration lastBytes) {
-        this(listen, api, UnaryOperator.identity(), lastBytes, Optional.empty(), ApiSettings.MAX_CONNECTIONS);
+        this(listen, api, UnaryOperator.identity(), lastBytes, Optional.empty(), ApiSettings.MAX_CONNECTIONS, ServiceThreads.named("api"));
     }
 
     private ApiServer(
@@ -124,13 +105,11 @@ public final class ApiServer implements AutoCloseable {
             UnaryOperator<Handler> guards,
             Duration lastBytes,
             Optional<PeerTls> tls,
-            int connections) {
+            int connections,
+            ServiceThreads threads) {
         this.listen = listen;
         this.lastBytes = lastBytes;
-        QueuedThreadPool threads = new QueuedThreadPool(THREADS, MIN_THREADS);
-        threads.setName("api");
-        threads.setDaemon(true);
-        jetty = new Server(threads);
+        jetty = new Server(threads.pool());
         jetty.setErrorHandler(new JsonErrors());
         ConnectionQuota quota = new ConnectionQuota(connections, api);
         requests = new GracefulHandler(guards.apply(quota));
@@ -143,49 +122,20 @@ public final class ApiServer implements AutoCloseable {
         if (isUnix(listen)) {
             // Jetty takes a missing Host from the address, and a Unix socket's address has none.
             http.setServerAuthority(new HostPort("localhost"));
-            listener = new UnixListener(jetty, Path.of(listen.getPath()), http1);
-        } else {
-            listener = tcp(http1);
         }
-        AbstractConnector connector = (AbstractConnector) jetty.getConnectors()[0];
+        socketFile = isUnix(listen) ? Optional.of(new UnixSocketFile(Path.of(listen.getPath()))) : Optional.empty();
+        connector = new EventLoopConnector(
+                jetty, threads.loop(), new LimitedExecutor(threads.pool(), REQUEST_THREADS), http1);
+        connector.setSendBufferBytes(SEND_BUFFER_BYTES);
+        jetty.addConnector(connector);
         http1.addEventListener(quota);
         tls.map(ApiTls::new).ifPresent(files -> files.addTo(connector));
     }
 
-    /** Whether a socket can be made in a directory: the directory exists, and its path is short enough for {@link UnixListener}. */
+    /** Whether a socket can be made in a directory: the directory exists, and its path is short enough for {@link UnixSocketFile}. */
     public static boolean takesSocket(Path folder) {
         return Files.isDirectory(folder)
                 && folder.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_UNIX_FOLDER_BYTES;
-    }
-
-    private Listener tcp(HttpConnectionFactory connections) {
-        // No acceptor thread: with one, the port would stay bound for a moment after the server has stopped.
-        ServerConnector connector = new ServerConnector(jetty, 0, 1, connections);
-        UrlHost address = UrlHost.of(listen);
-        connector.setHost(address.name());
-        connector.setPort(address.port());
-        connector.setAcceptQueueSize(BACKLOG);
-        connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
-        jetty.addConnector(connector);
-        return new Listener() {
-            @Override
-            public void bind() throws IOException {
-                connector.open();
-            }
-
-            @Override
-            public void open() {
-                // The connector accepts connections from the start of the server on.
-            }
-
-            @Override
-            public void close() {
-                // Jetty does not close the channel of a connector that was opened and never started.
-                if (connector.getTransport() instanceof Closeable channel) {
-                    IO.close(channel);
-                }
-            }
-        };
     }
 
     /**
@@ -195,7 +145,12 @@ public final class ApiServer implements AutoCloseable {
      */
     public void bind() {
         try {
-            listener.bind();
+            if (socketFile.isPresent()) {
+                socketFile.get().bind(connector);
+            } else {
+                UrlHost address = UrlHost.of(listen);
+                connector.bind(new InetSocketAddress(address.name(), address.port()));
+            }
             isBound = true;
         } catch (IOException e) {
             throw new CannotListenException(listen, e);
@@ -213,9 +168,6 @@ public final class ApiServer implements AutoCloseable {
         }
         try {
             jetty.start();
-            listener.open();
-        } catch (IOException e) {
-            throw new CannotListenException(listen, e);
         } catch (Exception e) {
             throw new IllegalStateException("the API cannot be started", e);
         }
@@ -233,7 +185,8 @@ public final class ApiServer implements AutoCloseable {
         } catch (Exception e) {
             LOG.warn("the API did not stop cleanly", e);
         }
-        listener.close();
+        connector.unbind();
+        socketFile.ifPresent(UnixSocketFile::delete);
     }
 
     private void awaitRequests() {

@@ -3,7 +3,8 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.internal.jetty.Selectors;
+import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.server.PlainErrors;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -27,7 +28,6 @@ import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.GracefulHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,10 +43,11 @@ final class Frontend implements AutoCloseable {
     private static final Duration UNUSED_TIMEOUT = Duration.ofSeconds(5);
 
     private final Server jetty;
+    private final EventLoop loop;
     private final GracefulHandler requests;
     private final Duration grace;
     private final PeerConnectors peers;
-    private final Map<URI, ServerConnector> connectors = new LinkedHashMap<>();
+    private final Map<URI, EventLoopConnector> connectors = new LinkedHashMap<>();
 
     /**
      * @param threads shared, and neither started nor stopped here
@@ -62,6 +63,7 @@ final class Frontend implements AutoCloseable {
             Duration grace,
             Optional<TlsReloader> tls,
             AccessLimits access) {
+        loop = new EventLoop(threads.pool());
         jetty = new Server(threads.pool(), threads.newJettyScheduler(), null);
         // Jetty's own timeout would also wait for unused connections.
         jetty.setStopTimeout(0);
@@ -89,21 +91,21 @@ final class Frontend implements AutoCloseable {
      * @throws CannotListenException if one cannot be bound; nothing has changed then
      */
     synchronized void listen(List<URI> urls) {
-        Map<URI, ServerConnector> opened = new LinkedHashMap<>();
+        Map<URI, EventLoopConnector> opened = new LinkedHashMap<>();
         try {
             for (URI url : new LinkedHashSet<>(urls)) {
                 if (!connectors.containsKey(url)) {
                     opened.put(url, open(url));
                 }
             }
-            for (ServerConnector connector : opened.values()) {
+            for (EventLoopConnector connector : opened.values()) {
                 jetty.addConnector(connector);
                 if (jetty.isRunning()) {
                     connector.start();
                 }
             }
         } catch (CannotListenException e) {
-            opened.values().forEach(PeerConnectors::release);
+            opened.values().forEach(EventLoopConnector::unbind);
             throw e;
         } catch (Error e) {
             opened.values().forEach(this::discard);
@@ -122,10 +124,10 @@ final class Frontend implements AutoCloseable {
         connectors.putAll(opened);
     }
 
-    private ServerConnector open(URI url) {
+    private EventLoopConnector open(URI url) {
         UrlHost host = UrlHost.of(url);
         try {
-            return peers.open(jetty, host.name(), host.port());
+            return peers.open(jetty, loop, host.name(), host.port());
         } catch (IOException e) {
             throw new CannotListenException(url, e);
         }
@@ -133,7 +135,7 @@ final class Frontend implements AutoCloseable {
 
     /** The selector threads, by a description. Takes no lock. */
     Map<String, Executor> selectors() {
-        return Selectors.of("frontend", jetty);
+        return jetty.getConnectors().length > 0 && jetty.isStarted() ? Map.of("frontend loop", loop) : Map.of();
     }
 
     Map<String, Long> refusedConnections() {
@@ -145,14 +147,14 @@ final class Frontend implements AutoCloseable {
         return peers.refusedRequests();
     }
 
-    private void discard(ServerConnector connector) {
+    private void discard(EventLoopConnector connector) {
         jetty.removeConnector(connector);
         try {
             connector.stop();
         } catch (Exception e) {
-            LOG.warn("the connections at {}:{} did not end cleanly", connector.getHost(), connector.getPort(), e);
+            LOG.warn("the connections at port {} did not end cleanly", connector.getLocalPort(), e);
         }
-        PeerConnectors.release(connector);
+        connector.unbind();
     }
 
     /** Begins to handle requests. */
@@ -167,7 +169,7 @@ final class Frontend implements AutoCloseable {
     /** Stops listening, waits for the requests under way, and closes those that take longer than the grace. */
     @Override
     public synchronized void close() {
-        connectors.values().forEach(PeerConnectors::release);
+        connectors.values().forEach(EventLoopConnector::unbind);
         try {
             if (jetty.isRunning()) {
                 requests.shutdown().get(grace.toMillis(), TimeUnit.MILLISECONDS);
@@ -192,6 +194,5 @@ final class Frontend implements AutoCloseable {
         } catch (Exception e) {
             LOG.warn("the server at {} did not stop cleanly", connectors.keySet(), e);
         }
-        peers.close();
     }
 }

@@ -17,11 +17,12 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
  * Received messages that wait for the node, in a {@link FairQueue}. So a peer or group that sends more than the node
- * reads does not delay the others, and data does not delay heartbeats.
+ * reads does not delay the others, and data does not delay heartbeats. While the node keeps up, messages bypass the queue.
  *
  * <p>Messages of no group are never dropped. While they fill the inbox, one more message of each stream and post may
  * wait for capacity, and that stream or post is not read. Data leaves a quarter of the inbox to urgent messages.
@@ -53,10 +54,10 @@ public final class NodeInbox {
     private int backpressured;
     private int messagesInGroups;
     private boolean closed;
-    private long taken;
     private long inDoubt;
     private long rejected;
 
+    private final AtomicLong taken = new AtomicLong();
     private volatile Listener consumer = () -> {};
 
     /**
@@ -97,6 +98,14 @@ public final class NodeInbox {
     interface Listener {
         /** A message waits. Called on the thread that brought it. Must not block. */
         void signal();
+
+        /**
+         * Takes a message that has no other before it, if it can be written without waiting. Called on the thread that
+         * brought it. Must not block.
+         */
+        default boolean takeDirectly(Envelope envelope) {
+            return false;
+        }
     }
 
     /** The messages that are taken together. */
@@ -134,6 +143,10 @@ public final class NodeInbox {
      * @throws RejectedExecutionException if the sidecar is closing. The stage is then completed with the same exception
      */
     public CompletionStage<Void> put(Envelope envelope) {
+        if (isOpenAndEmpty() && consumer.takeDirectly(envelope)) {
+            taken.incrementAndGet();
+            return RaftCallback.TAKEN;
+        }
         List<Envelope> lost = new ArrayList<>();
         CompletionStage<Void> admitted = RaftCallback.TAKEN;
         synchronized (this) {
@@ -222,7 +235,7 @@ public final class NodeInbox {
             } else if (!leaves(Source.of(envelope), weight, admitted)) {
                 continue;
             }
-            taken++;
+            taken.incrementAndGet();
             budget -= weight + NodeFrames.overhead(envelope.group());
             some.add(envelope);
         }
@@ -272,6 +285,10 @@ public final class NodeInbox {
         admitted.add(first.admitted);
     }
 
+    private synchronized boolean isOpenAndEmpty() {
+        return !closed && isEmpty();
+    }
+
     synchronized boolean isEmpty() {
         return size() == 0 && backpressured == 0;
     }
@@ -295,7 +312,7 @@ public final class NodeInbox {
     }
 
     public synchronized Status status() {
-        return new Status(size(), bytes + queue.bytes(), backpressured, taken, inDoubt, rejected);
+        return new Status(size(), bytes + queue.bytes(), backpressured, taken.get(), inDoubt, rejected);
     }
 
     /** Refuses all further messages. The stages of messages that wait for capacity fail. */

@@ -1,10 +1,12 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.ConnectionWatch;
+import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -20,21 +22,14 @@ import org.slf4j.LoggerFactory;
  * Handles one {@code GET /v1/messages}: writes the messages of the inbox into the response.
  *
  * <p>The reader has no thread of its own. It has a token, {@link #draining}, as a lane of the transport does. The owner
- * of the token owns the batch and the response. A thread that brings a message to an idle reader writes it itself.
- * While a write is under way, the thread leaves the message in the inbox. Directly after a write, it leaves the message
- * to the executor, and more messages gather while a thread wakes up.
+ * of the token owns the batch and the response. An event loop that brings messages to an idle reader writes them itself,
+ * once, when it has read all its connections. Any other thread leaves them to the executor, and goes on reading.
  */
 final class NodeReader implements Callback {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReader.class);
 
-    /**
-     * About as long as a thread needs to wake up. If writes followed each other faster, each would carry only one
-     * message.
-     */
-    private static final long BUSY_WITHIN_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
-
-    /** How many writes a thread that brings messages makes before the executor takes over. */
-    private static final int OWN_WRITES = 1;
+    /** How many writes in a row, of at most 64 KiB each, an event loop makes before the executor takes over. */
+    private static final int WRITES_PER_TURN = 4;
 
     private final NodeInbox inbox;
     private final MessageBatch batch;
@@ -48,16 +43,20 @@ final class NodeReader implements Callback {
     private final SocketAddress address;
 
     private final Executor executor;
-    private final Runnable drainTask = () -> drain(Integer.MAX_VALUE);
+    private final Runnable drainAll = () -> drain(Integer.MAX_VALUE);
+    private final Runnable drainTurn = () -> drain(WRITES_PER_TURN);
 
     /** The token. It is taken at first, until the headers of the response have been written. */
     private final AtomicBoolean draining = new AtomicBoolean(true);
 
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicReference<Write> write = new AtomicReference<>(Write.IN_FLIGHT);
-    private volatile long lastWriteNanos;
+
+    /** The event loop's thread that owns the token and has not begun to write. No thread can wrongly see itself here. */
+    private @Nullable Thread collector;
 
     // Belong to the owner of the token.
+    private long collectedBytes;
     private int batchMessages;
     private boolean broken;
     private @Nullable Throwable error;
@@ -87,7 +86,6 @@ final class NodeReader implements Callback {
         this.watch = new ConnectionWatch(connection, () -> hungUp.accept(this));
         this.address = connection.getRemoteSocketAddress();
         this.executor = executor;
-        this.lastWriteNanos = System.nanoTime();
     }
 
     /** Sends the headers of the response, and then the messages. */
@@ -99,17 +97,39 @@ final class NodeReader implements Callback {
     /** A message waits. Called on the thread that brought it. Does not block. */
     void signal() {
         if (!draining.get() && draining.compareAndSet(false, true)) {
-            if (System.nanoTime() - lastWriteNanos < BUSY_WITHIN_NANOS) {
-                handOver();
+            if (EventLoop.isCurrent()) {
+                EventLoop.defer(drainTurn);
             } else {
-                drain(OWN_WRITES);
+                handOver();
             }
         }
     }
 
+    /**
+     * Adds a message to the write that the current event loop makes after its reads. False on any other thread, while an
+     * earlier write is under way, and when the batch is full.
+     */
+    boolean collect(Envelope envelope) {
+        if (!Thread.currentThread().equals(collector)) {
+            if (!EventLoop.isCurrent() || !draining.compareAndSet(false, true)) {
+                return false;
+            }
+            EventLoop.defer(drainTurn);
+            collector = Thread.currentThread();
+            collectedBytes = 0;
+        }
+        if (collectedBytes >= batch.capacity() || closed.get()) {
+            return false;
+        }
+        batch.add(envelope);
+        batchMessages++;
+        collectedBytes += NodeFrames.size(envelope);
+        return true;
+    }
+
     private void handOver() {
         try {
-            executor.execute(drainTask);
+            executor.execute(drainAll);
         } catch (RuntimeException | Error e) {
             abort(e);
         }
@@ -137,6 +157,7 @@ final class NodeReader implements Callback {
      * the executor. After the end of the response it is never free again.
      */
     private void drain(int writes) {
+        collector = null;
         try {
             writeAll(writes);
         } catch (RuntimeException | Error e) {
@@ -153,9 +174,8 @@ final class NodeReader implements Callback {
                 if (!write(piece)) {
                     return;
                 }
-                lastWriteNanos = System.nanoTime();
                 if (--left == 0) {
-                    executor.execute(drainTask);
+                    executor.execute(drainAll);
                     return;
                 }
                 piece = prepare();
@@ -209,8 +229,7 @@ final class NodeReader implements Callback {
     private void completed() {
         if (!write.compareAndSet(Write.STARTED, Write.COMPLETED)) {
             write.set(Write.NONE);
-            lastWriteNanos = System.nanoTime();
-            drain(Integer.MAX_VALUE);
+            drain(WRITES_PER_TURN);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.AcceptHeader;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.json.MessageJson;
@@ -42,6 +43,12 @@ public final class Readers implements NodeLink, NodeInbox.Listener {
         if (reader != null) {
             reader.signal();
         }
+    }
+
+    @Override
+    public boolean takeDirectly(Envelope envelope) {
+        NodeReader reader = current.get();
+        return reader != null && reader.collect(envelope);
     }
 
     /** Makes a request the reader, in place of the one before. */

@@ -4,24 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.io.ByteArrayEndPoint;
+import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +50,8 @@ class ReadersTest {
     private final NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes(), dropped -> {});
     private final Readers readers = new Readers(inbox);
     private final ExecutorService going = Executors.newSingleThreadExecutor();
+    private final Queue<Integer> writes = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger handoffs = new AtomicInteger();
 
     @BeforeEach
     void start() {
@@ -50,14 +64,16 @@ class ReadersTest {
     }
 
     /** As much of Jetty's interface as a reader asks; whatever it asks of a part of it is handled by the same object. */
-    private static <T> T part(Class<T> type, ByteArrayEndPoint connection) {
+    private <T> T part(Class<T> type, ByteArrayEndPoint connection) {
         HttpFields.Mutable headers = HttpFields.build();
         Object part = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, given) -> {
             if (method.getName().equals("write")) {
+                writes.add(((ByteBuffer) given[1]).remaining());
                 ((Callback) given[2]).succeeded();
                 return null;
             }
             if (method.getName().equals("execute")) {
+                handoffs.incrementAndGet();
                 ((Runnable) given[0]).run();
                 return null;
             }
@@ -101,6 +117,52 @@ class ReadersTest {
         while (waiting.get() > 0) {
             Thread.yield();
         }
+    }
+
+    /** Runs a task as if the loop had read it from a connection, and waits for the writes that follow. */
+    private static void onEventLoop(Runnable task) throws Exception {
+        Server server = new Server();
+        EventLoop loop = new EventLoop(server.getThreadPool());
+        EventLoopConnector connector =
+                new EventLoopConnector(server, loop, server.getThreadPool(), new HttpConnectionFactory());
+        connector.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        server.addConnector(connector);
+        server.start();
+        try {
+            CompletableFuture.runAsync(task, loop).get(30, TimeUnit.SECONDS);
+            CompletableFuture.runAsync(() -> {}, loop).get(30, TimeUnit.SECONDS);
+        } finally {
+            server.stop();
+        }
+    }
+
+    @Test
+    void shouldWriteWhatAnEventLoopHasReadOnceAndWithoutAHandoff() throws Exception {
+        Envelope envelope = new Envelope(new MemberId(1), 0, message(1));
+        read(new ByteArrayEndPoint());
+        writes.clear();
+
+        onEventLoop(() -> IntStream.range(0, 100).forEach(i -> inbox.put(envelope)));
+
+        assertThat(writes).containsExactly(100 * NodeFrames.size(envelope));
+        assertThat(handoffs).hasValue(0);
+        assertThat(inbox.status().taken()).isEqualTo(100);
+    }
+
+    @Test
+    void shouldQueueWhatDoesNotFitIntoTheWriteOfAnEventLoop() throws Exception {
+        Envelope envelope = new Envelope(new MemberId(1), 0, message(1).toBuilder()
+                .setContext(ByteString.copyFrom(new byte[10_000]))
+                .build());
+        read(new ByteArrayEndPoint());
+
+        onEventLoop(() -> {
+            IntStream.range(0, 100).forEach(i -> inbox.put(envelope));
+            assertThat(inbox.size()).isGreaterThan(90);
+        });
+
+        assertThat(writes.stream().mapToInt(bytes -> bytes).sum()).isEqualTo(100 * NodeFrames.size(envelope));
+        assertThat(inbox.status().taken()).isEqualTo(100);
     }
 
     /**

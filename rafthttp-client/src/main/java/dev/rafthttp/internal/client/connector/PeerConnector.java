@@ -1,11 +1,14 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.jetty.LoopEndPoint;
+import dev.rafthttp.internal.jetty.LoopSelector;
 import dev.rafthttp.internal.util.SelfConnection;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectableChannel;
+import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
@@ -20,6 +23,7 @@ import org.eclipse.jetty.io.ClientConnectionFactory;
 import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.io.ssl.SslHandshakeListener;
@@ -146,7 +150,19 @@ final class PeerConnector extends ClientConnector {
     @Override
     protected SelectorManager newSelectorManager() {
 
-        return new ClientSelectorManager(getExecutor(), getScheduler(), getSelectors()) {
+        return new ClientSelectorManager(LoopSelector.pinning(getExecutor()), getScheduler(), getSelectors()) {
+
+            @Override
+            protected ManagedSelector newSelector(int id) {
+                return new LoopSelector(this, id);
+            }
+
+            @Override
+            protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
+                EndPoint endPoint = new LoopEndPoint((SocketChannel) channel, selector, key, getScheduler());
+                endPoint.setIdleTimeout(getIdleTimeout().toMillis());
+                return endPoint;
+            }
 
             @Override
             protected boolean doFinishConnect(SelectableChannel channel) throws IOException {

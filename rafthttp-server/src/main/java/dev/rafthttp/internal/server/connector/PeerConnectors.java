@@ -1,11 +1,13 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
-import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -20,29 +22,20 @@ import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
-import org.eclipse.jetty.util.IO;
 
 /**
  * Makes the connectors at which peers reach one member, or the relay that stands in for it. Sets everything that
  * applies to a connection before its request is read: buffers, timeouts and TLS. The owner starts and stops the
  * connectors with its server. Any thread.
  */
-public final class PeerConnectors implements AutoCloseable {
+public final class PeerConnectors {
     /** The largest buffer that Jetty's pool keeps. A larger one would be allocated, and zeroed, for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
-
-    /**
-     * How many connections may wait to be accepted. One more loses a second, until TCP tries again. Java's 50 are too few when all
-     * members of a large cluster dial at the same moment.
-     */
-    private static final int BACKLOG = 1024;
 
     private final HttpConfiguration http;
     private final Duration idleTimeout;
     private final Optional<ServerTls> tls;
-    private final AcceptedChannels accepted = new AcceptedChannels();
-    private final List<ServerConnector> connectors = new CopyOnWriteArrayList<>();
+    private final List<EventLoopConnector> connectors = new CopyOnWriteArrayList<>();
     private final ConnectionLimiter limiter;
 
     /**
@@ -100,28 +93,15 @@ public final class PeerConnectors implements AutoCloseable {
      *
      * @param port 0 takes a free one
      */
-    public ServerConnector open(Server server, String host, int port) throws IOException {
-        // One selector, which also accepts. An acceptor's thread would keep the port for a moment after the stop.
-        ServerConnector connector = new ServerConnector(server, 0, 1, new HttpConnectionFactory(http));
-        connector.setAcceptQueueSize(BACKLOG);
+    public EventLoopConnector open(Server server, EventLoop loop, String host, int port) throws IOException {
+        EventLoopConnector connector =
+                new EventLoopConnector(server, loop, server.getThreadPool(), new HttpConnectionFactory(http));
         tls.ifPresent(outer -> outer.addTo(connector));
-        connector.addBean(accepted);
         limiter.addTo(connector);
-        connector.setHost(host);
-        connector.setPort(port);
         connector.setIdleTimeout(idleTimeout.toMillis());
-        connector.open();
+        connector.bind(new InetSocketAddress(host, port));
         connectors.add(connector);
         return connector;
-    }
-
-    /** Frees the port of a connector. If it was opened and never started, Jetty's {@code close} does not. */
-    public static void release(ServerConnector connector) {
-        Object transport = connector.getTransport();
-        connector.close();
-        if (transport instanceof Closeable channel) {
-            IO.close(channel);
-        }
     }
 
     private Collection<EndPoint> endPoints() {
@@ -142,7 +122,7 @@ public final class PeerConnectors implements AutoCloseable {
 
     /** How many connections of peers are open now. */
     public int connections() {
-        return accepted.size();
+        return endPoints().size();
     }
 
     /** How many connections were closed because of limits, by reason. Reasons that never applied are absent. */
@@ -157,11 +137,5 @@ public final class PeerConnectors implements AutoCloseable {
     /** How many responses had a status of 400 or above, by status. */
     public SortedMap<Integer, Long> refusedRequests() {
         return limiter.refusedRequests();
-    }
-
-    /** Closes the connections that remain after the connectors were stopped. */
-    @Override
-    public void close() {
-        accepted.close();
     }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.tls.TlsMaterial;
@@ -32,7 +34,6 @@ import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.junit.jupiter.api.AfterEach;
@@ -80,7 +81,7 @@ class ServerTlsTest {
                 Optional.of(reloader),
                 () -> now.addAndGet(stepNanos));
         jetty.setHandler(connectors.before(request -> true, handler));
-        ServerConnector connector = connectors.open(jetty, "127.0.0.1", 0);
+        EventLoopConnector connector = connectors.open(jetty, new EventLoop(jetty.getThreadPool()), "127.0.0.1", 0);
         jetty.addConnector(connector);
         jetty.start();
         return connector.getLocalPort();

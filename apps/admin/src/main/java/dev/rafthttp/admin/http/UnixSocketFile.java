@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.eventloop.EventLoopConnector;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.UnixDomainSocketAddress;
@@ -12,19 +13,16 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.ThreadLocalRandom;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.unixdomain.server.UnixDomainServerConnector;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens on a Unix socket that only its owner can use. Java cannot create a socket with given permissions. So the
+ * The file of a Unix socket that only its owner can use. Java cannot create a socket with given permissions. So the
  * socket is created in a directory that other users cannot open, gets its permissions there, and is then moved to its
  * place.
  */
-final class UnixListener implements ApiServer.Listener {
-    private static final Logger LOG = LoggerFactory.getLogger(UnixListener.class);
+final class UnixSocketFile {
+    private static final Logger LOG = LoggerFactory.getLogger(UnixSocketFile.class);
 
     private static final String ONLY_OWNER = "rw-------";
 
@@ -45,19 +43,26 @@ final class UnixListener implements ApiServer.Listener {
     private static final int NAMES_TRIED = 100;
 
     private final Path socket;
-    private final UnixDomainServerConnector connector;
+    private boolean exists;
 
-    UnixListener(Server jetty, Path socket, HttpConnectionFactory connections) {
+    UnixSocketFile(Path socket) {
         this.socket = socket.toAbsolutePath();
-        connector = new UnixDomainServerConnector(jetty, 1, 1, connections);
-        connector.setAcceptQueueSize(ApiServer.BACKLOG);
-        jetty.addConnector(connector);
     }
 
-    @Override
-    public void bind() throws IOException {
+    /** Binds a connector to a new socket, and puts that in its place. */
+    void bind(EventLoopConnector connector) throws IOException {
         checkPlace();
-        connector.setUnixDomainPath(closedFolder().resolve(MADE));
+        Path folder = closedFolder();
+        Path made = folder.resolve(MADE);
+        try {
+            connector.bind(UnixDomainSocketAddress.of(made));
+            Files.setPosixFilePermissions(made, PosixFilePermissions.fromString(ONLY_OWNER));
+            Files.move(made, socket, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            exists = true;
+        } finally {
+            Files.deleteIfExists(made);
+            Files.delete(folder);
+        }
     }
 
     /** Creates the directory. {@link Files#createTempDirectory} would do the same, but with a name of 20 characters. */
@@ -106,26 +111,16 @@ final class UnixListener implements ApiServer.Listener {
         }
     }
 
-    @Override
-    public void open() throws IOException {
-        Path made = connector.getUnixDomainPath();
-        Files.setPosixFilePermissions(made, PosixFilePermissions.fromString(ONLY_OWNER));
-        Files.move(made, socket, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        connector.setUnixDomainPath(socket);
-        Files.delete(made.getParent());
-    }
-
-    @Override
-    public void close() {
-        Path made = connector.getUnixDomainPath();
-        if (made == null || made.equals(socket)) {
+    /** Deletes the file, if {@link #bind} has created it. */
+    void delete() {
+        if (!exists) {
             return;
         }
+        exists = false;
         try {
-            Files.deleteIfExists(made);
-            Files.deleteIfExists(made.getParent());
+            Files.deleteIfExists(socket);
         } catch (IOException e) {
-            LOG.warn("{} cannot be removed", made.getParent(), e);
+            LOG.warn("{} cannot be deleted", socket, e);
         }
     }
 }

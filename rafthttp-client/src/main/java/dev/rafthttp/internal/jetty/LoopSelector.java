@@ -1,0 +1,38 @@
+package dev.rafthttp.internal.jetty;
+
+import dev.rafthttp.internal.util.EventLoopThread;
+import java.util.concurrent.Executor;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SelectorManager;
+
+/** A selector that stays on one {@link EventLoopThread}. As an executor, it runs tasks there between two selects. */
+public final class LoopSelector extends ManagedSelector implements Executor {
+
+    /** @param manager must have an executor from {@link #pinning} */
+    public LoopSelector(SelectorManager manager, int id) {
+        super(manager, id);
+    }
+
+    /** Hides a pool's reserved threads, to which Jetty would move the selector before each blocking task. */
+    public static Executor pinning(Executor pool) {
+        return pool::execute;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        submit(selector -> task.run());
+    }
+
+    @Override
+    protected void doStart() throws Exception {
+        // Queued first, so that it runs before the selector counts as started.
+        execute(() -> EventLoopThread.enter(this));
+        super.doStart();
+    }
+
+    @Override
+    protected void doStop() throws Exception {
+        execute(EventLoopThread::exit);
+        super.doStop();
+    }
+}
