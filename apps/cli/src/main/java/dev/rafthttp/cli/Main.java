@@ -32,9 +32,17 @@ public final class Main {
     /** The exit status after an Error, such as a lack of memory: nobody knows which state it left behind. */
     private static final int IN_DOUBT = 3;
 
+    /**
+     * Defaults for system properties. Each avoids a tenth of the start's CPU time, and memory: Jetty would start JMX to
+     * learn the size of a reference, for padding, and list the JDK's 1,000 locales, which no command uses.
+     */
+    private static final Map<String, String> PROPERTIES =
+            Map.of("org.eclipse.jetty.util.referencesPerCacheLine", "16", "java.locale.providers", "SPI");
+
     private Main() {}
 
     public static void main(String[] args) {
+        PROPERTIES.forEach(System.getProperties()::putIfAbsent);
         Security.setProperty("networkaddress.cache.ttl", KEEP_ADDRESSES_SECONDS);
         Security.setProperty("networkaddress.cache.negative.ttl", KEEP_ADDRESSES_SECONDS);
         Thread.setDefaultUncaughtExceptionHandler(Main::uncaught);
