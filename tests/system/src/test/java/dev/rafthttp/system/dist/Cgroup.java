@@ -1,0 +1,64 @@
+package dev.rafthttp.system.dist;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A control group that limits CPU and memory as a container runtime does, with cgroup v1 or v2. Needs root. */
+final class Cgroup implements AutoCloseable {
+    private static final Path ROOT = Path.of("/sys/fs/cgroup");
+    private static final boolean IS_V2 = Files.exists(ROOT.resolve("cgroup.controllers"));
+
+    /** The default of Linux and of Kubernetes. */
+    private static final long PERIOD_MICROS = 100_000;
+
+    private final String name = "rafthttp-" + ProcessHandle.current().pid();
+    private final Path cpu = ROOT.resolve(IS_V2 ? "" : "cpu").resolve(name);
+    private final Path memory = ROOT.resolve(IS_V2 ? "" : "memory").resolve(name);
+    private final List<Path> directories = Stream.of(cpu, memory).distinct().toList();
+
+    /** @param limitMillicores 0 for no limit */
+    Cgroup(long requestMillicores, long limitMillicores, long memoryBytes) throws IOException {
+        for (Path directory : directories) {
+            Files.createDirectory(directory);
+        }
+        long shares = requestMillicores * 1024 / 1000;
+        write(cpu, IS_V2 ? "cpu.weight" : "cpu.shares", IS_V2 ? 1 + (shares - 2) * 9999 / 262_142 : shares);
+        if (limitMillicores > 0) {
+            write(cpu, IS_V2 ? "cpu.max" : "cpu.cfs_quota_us", limitMillicores * PERIOD_MICROS / 1000);
+        }
+        write(memory, IS_V2 ? "memory.max" : "memory.limit_in_bytes", memoryBytes);
+    }
+
+    private static void write(Path directory, String file, long value) throws IOException {
+        Files.writeString(directory.resolve(file), Long.toString(value));
+    }
+
+    /** The words that run a command in this group. */
+    Stream<Object> exec(Object... command) {
+        String join = directories.stream()
+                .map(directory -> "echo $$ >" + directory.resolve("cgroup.procs") + " && ")
+                .collect(Collectors.joining());
+        return Stream.concat(Stream.of("sh", "-c", join + "exec \"$@\"", "sh"), Stream.of(command));
+    }
+
+    /** The most memory that was ever charged to the group, including the page cache. */
+    long peakBytes() throws IOException {
+        Path peak = memory.resolve(IS_V2 ? "memory.peak" : "memory.max_usage_in_bytes");
+        return Long.parseLong(Files.readAllLines(peak).get(0));
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Path directory : directories) {
+            await().until(() ->
+                    Files.readAllLines(directory.resolve("cgroup.procs")).isEmpty());
+            Files.delete(directory);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package dev.rafthttp.system.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The cache of {@code bin/create-cache} is used when it is valid, and never keeps a sidecar from starting. */
+@Tag("service")
+class StartupCacheIT {
+    private static final String CACHE = Runtime.version().feature() < 25 ? "rafthttp.jsa" : "rafthttp.aot";
+    private static final String FROM_CACHE = "dev.rafthttp.sidecar.Sidecar source: shared objects file";
+    private static final String FROM_JAR = "dev.rafthttp.sidecar.Sidecar source: file:";
+    private static final String WARNING = "which is stale or damaged";
+    private static final int MIB = 1 << 20;
+
+    @TempDir
+    private static Path directory;
+
+    private static Path home;
+    private static Path cache;
+
+    @BeforeAll
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    static void createCache() throws IOException {
+        home = Distribution.unpack(directory);
+        cache = home.resolve("lib").resolve(CACHE);
+        Distribution.createCache(home);
+        Command.of("cp", "-a", home.resolve("lib"), directory.resolve("intact")).check();
+    }
+
+    @BeforeEach
+    void restore() {
+        Command.of("cp", "-a", directory.resolve("intact") + "/.", home.resolve("lib"))
+                .check();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-Xmx256m", "-XX:MaxRAMPercentage=10"})
+    void shouldUseTheCacheWhenOnlyTheHeapSizeDiffers(String options) throws IOException {
+        assertThat(start(options)).contains(FROM_CACHE).doesNotContain(WARNING);
+    }
+
+    @Test
+    void shouldStartSilentlyWhenTheCacheIsMissing() throws IOException {
+        Files.delete(cache);
+
+        assertThat(start("")).contains(FROM_JAR).doesNotContain(WARNING);
+    }
+
+    @Test
+    void shouldIgnoreTheCacheWhenItsMiddleIsZeroed() throws IOException {
+        byte[] bytes = Files.readAllBytes(cache);
+        Arrays.fill(bytes, bytes.length / 2 - 4 * MIB, bytes.length / 2 + 4 * MIB, (byte) 0);
+        Files.write(cache, bytes);
+
+        assertThat(start("")).contains(FROM_JAR, WARNING);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 8 * MIB})
+    void shouldIgnoreTheCacheWhenItIsTruncated(int length) throws IOException {
+        Files.write(cache, Arrays.copyOf(Files.readAllBytes(cache), length));
+
+        assertThat(start("")).contains(FROM_JAR, WARNING);
+    }
+
+    @Test
+    void shouldIgnoreTheCacheWhenAJarHasChangedButNotItsTime() throws IOException {
+        Path jar = home.resolve("lib/rafthttp-sidecar-" + Distribution.VERSION + ".jar");
+        FileTime time = Files.getLastModifiedTime(jar);
+        try (FileSystem content = FileSystems.newFileSystem(jar)) {
+            Files.writeString(content.getPath("patch"), "a later build");
+        }
+        Files.setLastModifiedTime(jar, time);
+
+        assertThat(start("")).contains(FROM_JAR, WARNING);
+    }
+
+    /** The checksums are valid, so the JVM has to reject the file. */
+    @Test
+    void shouldIgnoreTheCacheWhenAnotherJvmHasCreatedIt() throws IOException {
+        String content = Files.readString(cache, StandardCharsets.ISO_8859_1);
+        String build = "(" + System.getProperty("java.vm.version") + ")";
+        assertThat(content.indexOf(build)).as("the JVM's build in the header").isBetween(0, 4096);
+        Files.writeString(cache, content.replace(build, build.replaceAll("\\d", "9")), StandardCharsets.ISO_8859_1);
+        Command.of("sh", "-c", "LC_ALL=C; cksum ./*.jar $0 >$0.cksum", CACHE)
+                .in(cache.getParent())
+                .check();
+
+        assertThat(start("")).contains(FROM_JAR).doesNotContain(WARNING);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "-Xmx40g",
+                "-XX:+UseZGC",
+                "-XX:+UseG1GC",
+                "-Xshare:off",
+                "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0"
+            })
+    void shouldStartWhenTheOptionsDifferFromThoseOfTheTrainingRun(String options) throws IOException {
+        assertThat(start(options)).containsAnyOf(FROM_CACHE, FROM_JAR);
+    }
+
+    /** Runs a sidecar until it is healthy. Returns its output, and the JVM's line about the source of its class. */
+    private static String start(String options) throws IOException {
+        URI api = FreeUrls.next();
+        Path loaded = Files.createTempFile(directory, "loaded", "");
+        Command command = Distribution.rafthttp(
+                        home,
+                        List.of("sidecar", "--name=a", "--initial-cluster=a=" + FreeUrls.next(), "--listen-node=" + api))
+                .env("JAVA_OPTS", options + " -Xlog:class+load:file=" + loaded + "::filecount=0");
+        try (ChildProcess sidecar = command.start(Files.createTempFile(directory, "log", ""))) {
+            sidecar.awaitHealthy(api);
+            return sidecar.output()
+                    + Files.readAllLines(loaded).stream()
+                            .filter(line -> line.contains(".Sidecar source:"))
+                            .toList();
+        }
+    }
+}
