@@ -22,16 +22,11 @@ final class Cgroup implements AutoCloseable {
     private final Path memory = ROOT.resolve(IS_V2 ? "" : "memory").resolve(name);
     private final List<Path> directories = Stream.of(cpu, memory).distinct().toList();
 
-    /** @param limitMillicores 0 for no limit */
-    Cgroup(long requestMillicores, long limitMillicores, long memoryBytes) throws IOException {
+    Cgroup(long millicores, long memoryBytes) throws IOException {
         for (Path directory : directories) {
             Files.createDirectory(directory);
         }
-        long shares = requestMillicores * 1024 / 1000;
-        write(cpu, IS_V2 ? "cpu.weight" : "cpu.shares", IS_V2 ? 1 + (shares - 2) * 9999 / 262_142 : shares);
-        if (limitMillicores > 0) {
-            write(cpu, IS_V2 ? "cpu.max" : "cpu.cfs_quota_us", limitMillicores * PERIOD_MICROS / 1000);
-        }
+        write(cpu, IS_V2 ? "cpu.max" : "cpu.cfs_quota_us", millicores * PERIOD_MICROS / 1000);
         write(memory, IS_V2 ? "memory.max" : "memory.limit_in_bytes", memoryBytes);
     }
 

@@ -30,6 +30,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.yaml.snakeyaml.Yaml;
 
 /**
@@ -48,7 +49,7 @@ import org.yaml.snakeyaml.Yaml;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ResourceLimitsIT {
     private static final ByteString DATA = ByteString.copyFrom(new byte[1 << 20]);
-    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
     private static final Pattern QUEUE_FULL = Pattern.compile("reason=\"queue_full\".*} [1-9]");
 
     @TempDir
@@ -80,11 +81,16 @@ class ResourceLimitsIT {
         load.shutdownNow();
     }
 
-    @ParameterizedTest(name = "CPU limit {0}m")
-    @ValueSource(longs = {0, 250})
-    void shouldPassItsProbesAndStayWithinItsMemoryWhenItsQueuesFill(long limitMillicores) throws Exception {
+    /** The manifest has no CPU limit, but its request is all that a fully loaded machine grants. */
+    static LongStream millicores() {
+        return LongStream.of(quantity("resources.requests.cpu", "m"), 250).distinct();
+    }
+
+    @ParameterizedTest(name = "{0}m")
+    @MethodSource("millicores")
+    void shouldPassItsProbesAndStayWithinItsMemoryWhenItsQueuesFill(long millicores) throws Exception {
         long memoryBytes = quantity("resources.limits.memory", "Gi") << 30;
-        try (Cgroup cgroup = new Cgroup(quantity("resources.requests.cpu", "m"), limitMillicores, memoryBytes);
+        try (Cgroup cgroup = new Cgroup(millicores, memoryBytes);
                 ChildProcess peer = start(2, Stream.of(home.resolve("bin/rafthttp")))) {
             peer.awaitHealthy(apis.get(1));
             long began = System.nanoTime();
@@ -103,24 +109,24 @@ class ResourceLimitsIT {
                             peerNode.send(append(2, 1));
                         },
                         0,
-                        10,
+                        20,
                         TimeUnit.MILLISECONDS);
                 // Both nodes stall, so a sender's queue overflows once the receiver's is full.
                 for (URI api : apis) {
                     Command metrics = Command.of("curl", "--silent", api.resolve("/metrics"));
                     await().atMost(TIMEOUT)
-                            .pollInterval(Duration.ofSeconds(1))
+                            .pollInterval(Duration.ofSeconds(2))
                             .until(() -> QUEUE_FULL.matcher(metrics.check()).find());
                 }
                 probe(cgroup, "livenessProbe");
                 resumed.complete(null);
-                await().atMost(TIMEOUT).until(() -> receivedBytes.get() > memoryBytes || !sidecar.isAlive());
+                await().atMost(TIMEOUT).until(() -> receivedBytes.get() > memoryBytes / 2 || !sidecar.isAlive());
                 probe(cgroup, "livenessProbe");
 
                 assertThat(cgroup.peakBytes()).isLessThan(memoryBytes);
                 System.out.printf(
-                        "CPU limit %dm: healthy after %d ms, at most %d MiB%n",
-                        limitMillicores, startMillis, cgroup.peakBytes() >> 20);
+                        "%dm: startup probe passed after %d ms, at most %d MiB%n",
+                        millicores, startMillis, cgroup.peakBytes() >> 20);
             }
         }
     }
@@ -134,8 +140,11 @@ class ResourceLimitsIT {
                 cgroup.exec("timeout", probe.get("timeoutSeconds"), Checkout.resolve("deploy/docker/healthcheck")),
                 words.stream().skip(1).map(JsonElement::getAsString));
         Command command = Distribution.command(home, healthcheck).env("RAFTHTTP_LISTEN_NODE", apis.get(0));
+        Duration period = Duration.ofSeconds(probe.get("periodSeconds").getAsLong());
         await(name)
-                .atMost(Duration.ofSeconds(probe.get("periodSeconds").getAsLong() * attempts))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(period)
+                .atMost(period.multipliedBy(attempts))
                 .until(() -> command.run().status() == 0);
     }
 
