@@ -98,6 +98,9 @@ final class RaftChecks {
             return Verdict.skipped("It did not replicate an entry to both peers.");
         }
         NodeRequests requests = fixture.requests();
+        if (!requests.isOpen(Kind.SEND)) {
+            return Verdict.skipped("It has no long " + Kind.SEND + " whose connection could break.");
+        }
         int before = requests.count(Kind.SEND);
         requests.cut(Kind.SEND);
         if (!requests.await(timeout, () -> requests.count(Kind.SEND) > before)) {
@@ -158,6 +161,8 @@ final class RaftChecks {
             long term = cluster.term();
             cluster.become(Follower.EMPTY);
             fixture.restart();
+            // While the first snapshot is pending, another upload of the same data would wait for it, unseen.
+            cluster.releaseSnapshots();
             boolean isSentMore = cluster.await(timeout, () -> !cluster.toFirst().isEmpty());
             // A new leader begins anew with each follower.
             if (cluster.term() == term) {

@@ -97,8 +97,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     synchronized boolean lead(Duration timeout) throws InterruptedException {
         Duration limit = isUnresponsive ? RESEND : timeout;
         long deadline = System.nanoTime() + limit.toNanos();
-        pendingSnapshots.forEach(each -> each.complete(null));
-        pendingSnapshots.clear();
+        releaseSnapshots();
         startTerm(term + 1);
         // Repeated if the node starts an election meanwhile.
         do {
@@ -106,6 +105,12 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
             isUnresponsive = !(await(limit, () -> first.responses() > 0) && append(1, 1, 1, limit));
         } while (isUnresponsive && System.nanoTime() - deadline < 0);
         return !isUnresponsive;
+    }
+
+    /** Ends the transfers of the snapshots that the peers have received so far, which they otherwise keep pending. */
+    synchronized void releaseSnapshots() {
+        pendingSnapshots.forEach(each -> each.complete(null));
+        pendingSnapshots.clear();
     }
 
     private void startTerm(long next) {
