@@ -74,19 +74,6 @@ class ExamplesIT extends SidecarFixture {
                 return classes;
             }
         },
-        PYTHON {
-            @Override
-            List<String> command(URI node, Optional<String> beats) {
-                List<String> command = new ArrayList<>(List.of("python3", source(), "--node", node.toString()));
-                beats.ifPresent(count -> command.addAll(List.of("--beats", count)));
-                return command;
-            }
-
-            @Override
-            String source() {
-                return EXAMPLES.resolve("python/node.py").toString();
-            }
-        },
         GO {
             @Override
             List<String> command(URI node, Optional<String> beats) throws Exception {

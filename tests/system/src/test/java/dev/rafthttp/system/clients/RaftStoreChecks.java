@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store in examples/, on somebody else's Raft library. Its members reach each other through their sidecars alone. */
+/** A store in examples/. Its members reach each other through their sidecars alone. */
 @TestInstance(Lifecycle.PER_CLASS)
 abstract class RaftStoreChecks {
     /** The store makes a snapshot after 1,000 entries. */
@@ -40,6 +40,11 @@ abstract class RaftStoreChecks {
 
     /** Builds the program. */
     abstract Path build(Path programs) throws Exception;
+
+    /** Part of the last line of {@code verify-node}. */
+    String verificationSummary() {
+        return ", 0 failed,";
+    }
 
     @BeforeAll
     void buildOnce(@TempDir Path programs) throws Exception {
@@ -90,13 +95,14 @@ abstract class RaftStoreChecks {
 
         String report = tried.awaitVerification();
 
+        System.out.println(report);
         assertThat(report)
                 .contains(
                         "passed    order",
                         "passed    reconnect",
                         "passed    peers",
                         "passed    removal",
-                        ", 0 failed,");
+                        verificationSummary());
         assertThat(tried.awaitEnd()).isEqualTo(REMOVED);
     }
 

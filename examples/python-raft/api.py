@@ -1,0 +1,102 @@
+"""The HTTP API for the store's clients. It is the same as that of examples/go-raft."""
+
+import queue
+import threading
+import time
+import urllib.parse
+import uuid
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+TIMEOUT_SECONDS = 5
+# Keeps the largest MsgApp below the sidecar's limit for a JSON message.
+MAX_BODY_BYTES = 8 * 1024
+
+
+class Request:
+    """A command for the node, which calls `succeed` or `fail` once."""
+
+    def __init__(self, command: list[str]):
+        self.id = uuid.uuid4().hex
+        self.command = command
+        self.deadline = time.monotonic() + TIMEOUT_SECONDS
+        self.response = queue.SimpleQueue()
+
+    def succeed(self, body: str):
+        self.response.put((200, body))
+
+    def fail(self, reason: str):
+        self.response.put((503, reason + "\n"))
+
+
+def member_id(text: str) -> str:
+    """Normalizes a hexadecimal member ID."""
+    if not 0 < int(text, 16) < 2**64:
+        raise ValueError(f"the ID is {text}: expected 1 to 16 hexadecimal digits, not 0")
+    return f"{int(text, 16):x}"
+
+
+def _peer_url(text: str) -> str:
+    """The sidecar would reject the whole list of peers for one invalid URL."""
+    url = urllib.parse.urlsplit(text)
+    if url.scheme not in ("http", "https") or not url.hostname or not url.port or url.path:
+        raise ValueError(f"the peer URL is {text!r}: expected http://HOST:PORT")
+    return text
+
+
+class _Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def _command(self):
+        length = int(self.headers.get("Content-Length", 0))
+        if not 0 <= length <= MAX_BODY_BYTES:
+            raise ValueError(f"the body has {length} bytes: expected at most {MAX_BODY_BYTES}")
+        body = self.rfile.read(length).decode()
+        match self.command, *self.path.split("/", 2)[1:]:
+            case "GET", "status":
+                return ["status"]
+            case "GET", "kv", key:
+                return ["get", key]
+            case "PUT", "kv", key if key:
+                return ["put", key, body]
+            case "PUT", "members", member:
+                return ["add", member_id(member), _peer_url(body)]
+            case "DELETE", "members", member:
+                return ["remove", member_id(member)]
+            case "PUT", "leader", member:
+                return ["transfer", member_id(member)]
+        raise ValueError(f"there is no {self.command} {self.path}")
+
+    def _serve(self):
+        try:
+            request = Request(self._command())
+        except ValueError as error:
+            self.close_connection = True  # The body may be unread.
+            self._respond(400, f"{error}\n")
+            return
+        self.server.inbox.put(request)
+        self._respond(*request.response.get())
+
+    do_GET = do_PUT = do_DELETE = _serve
+
+    def _respond(self, status, text):
+        body = text.encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_request(self, *_):
+        """No line per request."""
+
+
+class _Server(ThreadingHTTPServer):
+    request_queue_size = 128
+
+
+def start(address: str, inbox: queue.Queue):
+    """Serves clients in the background, and puts a Request into the node's inbox for each of their requests."""
+    host, _, port = address.rpartition(":")
+    server = _Server((host, int(port)), _Handler)
+    server.inbox = inbox
+    threading.Thread(target=server.serve_forever, daemon=True).start()

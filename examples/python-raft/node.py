@@ -1,0 +1,224 @@
+#!/usr/bin/env python3
+"""A replicated key-value store behind a rafthttp sidecar, with only the standard library of Python 3.11.
+
+Read this file first: its loop connects Raft (raft.py, storage.py) with the sidecar (sidecar.py) and with the store's
+clients (api.py). docs/guides/your-raft-library.md starts three members.
+"""
+
+import argparse
+import json
+import logging
+import os
+import queue
+import signal
+import sys
+import threading
+import time
+from pathlib import Path
+
+import api
+from raft import NOBODY, Raft
+from raftpb import Entry, Message, Snapshot
+from sidecar import Draining, Sidecar, SnapshotResult, Stop, Unreachable
+from storage import Storage
+
+log = logging.getLogger("node")
+
+TICK_SECONDS = 0.1
+SNAPSHOT_EVERY = 1000  # entries
+MAX_INBOX = 1024
+# Raft gives up a transfer after one election timeout. The sidecar waits longer, 5 s by default.
+HANDOVER_SECONDS = 2
+# A supervisor should not restart the node after this exit status.
+STOPPED = 3
+
+
+class Node:
+    """One member. Only the thread of `run` touches its state; other threads put their work into `inbox`."""
+
+    def __init__(self, options):
+        self.inbox = queue.Queue(MAX_INBOX)
+        self.storage = Storage(options.data)
+        self.raft = Raft(options.id, self.storage)
+        self.sidecar = Sidecar(options.node, options.id, options.cluster, self.inbox)
+        # What all members have alike. IDs are hexadecimal, as JSON's keys are strings.
+        self.state = {"keys": {}, "members": options.members, "removed": []}
+        self.waiting = {}  # The clients' requests that have been proposed, by ID.
+        self.exit_deadline = None
+
+        if self.storage.last_index == 0 and not options.join:
+            # All first members begin with the same snapshot. One that joins later gets a snapshot from the leader.
+            self.storage.term = 1
+            self.storage.compact(Snapshot(index=1, term=1, data=json.dumps(self.state).encode()))
+        self.set_peers()
+        self.apply_committed()
+
+    def run(self):
+        self.sidecar.start()
+        next_tick = time.monotonic()
+        while not self.has_handed_over():
+            for item in self.take_batch(until=next_tick):
+                self.handle(item)
+            if time.monotonic() >= next_tick:
+                next_tick = time.monotonic() + TICK_SECONDS
+                self.raft.tick()
+                self.expire_requests()
+            for message in self.raft.flush():  # One fsync for the whole batch.
+                if not self.sidecar.send(message):
+                    self.raft.report_unreachable(message.to)
+            self.apply_committed()
+
+    def take_batch(self, until):
+        try:
+            first = self.inbox.get(timeout=max(0, until - time.monotonic()))
+        except queue.Empty:
+            return []
+        return [first, *(self.inbox.get() for _ in range(self.inbox.qsize()))]
+
+    def handle(self, item):
+        match item:
+            case Message():
+                self.raft.step(item)
+            case Unreachable(peer):
+                self.raft.report_unreachable(peer)
+            case SnapshotResult(peer, succeeded):
+                self.raft.report_snapshot(peer, succeeded)
+            case Draining():
+                self.raft.transfer_leadership()
+            case Stop(reason):
+                stop(reason)
+            case api.Request():
+                self.serve(item)
+
+    # Shutdown
+
+    def on_signal(self, *_):
+        """Runs between any two statements of the loop, so it only leaves a note."""
+        self.exit_deadline = self.exit_deadline or time.monotonic() + HANDOVER_SECONDS
+
+    def has_handed_over(self):
+        """After SIGTERM, a leader stays until another member leads. That spares the cluster an election timeout."""
+        if self.exit_deadline is None:
+            return False
+        self.raft.transfer_leadership()
+        return self.raft.leader not in (self.raft.id, NOBODY) or time.monotonic() >= self.exit_deadline
+
+    # Clients
+
+    def serve(self, request):
+        match request.command:
+            case ["status"]:
+                request.succeed(json.dumps({"id": f"{self.raft.id:x}", "leader": f"{self.raft.leader:x}",
+                                            "term": self.storage.term, "applied": self.raft.applied}) + "\n")
+            case ["transfer", member]:
+                self.raft.transfer_leadership(int(member, 16))
+                request.succeed("")
+            case [operation, *_]:
+                # A read goes through the log too, so that it sees every write before it.
+                entry_type = "EntryConfChange" if operation in ("add", "remove") else "EntryNormal"
+                if self.raft.propose([Entry(json.dumps([request.id, *request.command]).encode(), entry_type)]):
+                    self.waiting[request.id] = (request, self.storage.term)
+                else:
+                    request.fail("there is no leader, or a change is in progress")
+
+    def expire_requests(self):
+        """Raft does not say when a proposal is lost, as it may be with the leader that it went to."""
+        for request, term in list(self.waiting.values()):
+            if term != self.storage.term or time.monotonic() >= request.deadline:
+                del self.waiting[request.id]
+                request.fail("it may or may not be applied: the leader has changed, or has not responded")
+
+    # The state machine
+
+    def apply_committed(self):
+        snapshot = self.storage.snapshot
+        if snapshot.index > self.raft.applied:
+            self.state, self.raft.applied = json.loads(snapshot.data), snapshot.index
+            self.members_changed()
+            if snapshot.index > 1:
+                log.info("restored snapshot at index %d", snapshot.index)
+        for entry in self.storage.entries(self.raft.applied + 1, self.storage.commit):
+            self.raft.applied = entry.index
+            if entry.data:  # A new leader begins with an empty entry.
+                request_id, *command = json.loads(entry.data)
+                result = self.apply(command)
+                if request_id in self.waiting:
+                    request, _ = self.waiting.pop(request_id)
+                    request.succeed(result)
+        applied = self.raft.applied
+        if applied >= snapshot.index + SNAPSHOT_EVERY:
+            self.storage.compact(Snapshot(applied, self.storage.term_at(applied), json.dumps(self.state).encode()))
+
+    def apply(self, command) -> str:
+        keys, members, removed = self.state["keys"], self.state["members"], self.state["removed"]
+        match command:
+            case ["get", ""]:
+                return json.dumps(keys)
+            case ["get", key]:
+                return keys.get(key, "")
+            case ["put", key, value]:
+                keys[key] = value
+                return value
+            case ["add", member, url] if member not in removed:
+                members[member] = url
+                self.members_changed()
+            case ["remove", member] if member in members:
+                del members[member]
+                removed.append(member)
+                self.members_changed()
+        return ""
+
+    def members_changed(self):
+        if f"{self.raft.id:x}" in self.state["removed"]:
+            stop("this member was removed")
+        self.raft.set_voters({int(member, 16) for member in self.state["members"]})
+        self.set_peers()
+
+    def set_peers(self):
+        urls = {int(member, 16): url for member, url in self.state["members"].items()}
+        urls.pop(self.raft.id, None)
+        self.sidecar.set_peers(urls, [int(member, 16) for member in self.state["removed"]])
+
+
+def stop(reason):
+    log.error("stopping: %s", reason)
+    sys.exit(STOPPED)
+
+
+def crash(failure):
+    """A node that has lost one of its threads would look alive, and be of no use."""
+    log.critical("a thread has failed", exc_info=failure.exc_value)
+    os._exit(1)
+
+
+def parse_options():
+    def hexadecimal(text):
+        return int(text, 16)
+
+    def members(text):
+        return {api.member_id(member): url for member, url in (each.split("=", 1) for each in text.split(","))}
+
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--id", type=hexadecimal, default=1, help="this member's ID, hexadecimal")
+    parser.add_argument("--cluster", type=hexadecimal, default=1, help="the cluster's ID, hexadecimal")
+    parser.add_argument("--members", type=members, required=True, help="the peer URLs of all sidecars: ID=URL,ID=URL")
+    parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node, an http URL")
+    parser.add_argument("--data", type=Path, default="data", help="the directory of the log")
+    parser.add_argument("--listen", default="127.0.0.1:8080", help="where clients reach the keys")
+    parser.add_argument("--join", action="store_true", help="this member has been added to a running cluster")
+    return parser.parse_args()
+
+
+def main():
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+    threading.excepthook = crash
+    options = parse_options()
+    node = Node(options)
+    signal.signal(signal.SIGTERM, node.on_signal)
+    signal.signal(signal.SIGINT, node.on_signal)
+    api.start(options.listen, node.inbox)
+    node.run()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,280 @@
+"""A small Raft with etcd's messages, in the place of the Raft library that you would use.
+
+It has pre-votes, snapshots, leadership transfer, and changes of one member at a time. It knows nothing of the sidecar,
+and has no threads and no clock: the node calls `tick` and `step`, and sends what `flush` returns.
+"""
+
+import logging
+import random
+from dataclasses import dataclass
+
+from raftpb import Entry, Message
+from storage import Storage
+
+log = logging.getLogger("raft")
+
+ELECTION_TICKS = 10
+MAX_ENTRIES_PER_MESSAGE = 64
+MAX_ENTRIES_IN_FLIGHT = 256
+NOBODY = 0
+
+
+@dataclass
+class Progress:
+    """What a leader knows of one follower."""
+
+    next: int  # The next entry to send.
+    match: int = 0  # The last entry that it is known to have.
+    probing: bool = True  # Until it accepts an append, it gets one at a time.
+    paused: bool = False
+    due: bool = False  # It needs an append, even an empty one.
+    snapshot: int = 0  # The index of the snapshot that is on its way to it.
+    active: bool = True  # It has responded in this election timeout.
+
+    def probe(self, next_index: int, paused: bool = False):
+        self.next, self.probing, self.paused, self.snapshot = next_index, True, paused, 0
+
+
+class Raft:
+    def __init__(self, member: int, storage: Storage):
+        self.id = member
+        self.storage = storage
+        self.voters = set()
+        self.applied = 0  # The node advances this.
+        self._outbox = []
+        self._become("follower", storage.term)
+
+    # What the node calls
+
+    def tick(self):
+        self._elapsed += 1
+        if self.role == "leader":
+            for peer, progress in self._followers.items():
+                self._send("MsgHeartbeat", peer, commit=min(progress.match, self.storage.commit))
+            if self._elapsed >= ELECTION_TICKS:
+                self._check_quorum()
+        elif self._elapsed >= self._election_timeout:
+            self._campaign("pre-candidate")
+
+    def step(self, m: Message):
+        if m.type == "MsgProp":
+            self.propose(m.entries)
+            return
+        # A pre-vote is about a term that has not begun.
+        is_pre_vote = m.type == "MsgPreVote" or m.type == "MsgPreVoteResp" and not m.reject
+        if m.term > self.storage.term and not is_pre_vote:
+            self._become("follower", m.term)
+        elif m.term < self.storage.term:
+            if m.type in ("MsgApp", "MsgHeartbeat", "MsgPreVote"):
+                self._send("MsgAppResp", m.sender)  # Tells it the term.
+            return
+
+        match m.type:
+            case "MsgPreVote" | "MsgVote":
+                self._on_vote_request(m)
+            case "MsgPreVoteResp" if self.role == "pre-candidate" and m.term == self.storage.term + 1:
+                self._count_vote(m.sender)
+            case "MsgVoteResp" if self.role == "candidate" and not m.reject:
+                self._count_vote(m.sender)
+            case "MsgHeartbeat" | "MsgApp" | "MsgSnap":
+                self._on_leader_message(m)
+            case "MsgHeartbeatResp" | "MsgAppResp" if m.sender in self._followers:
+                self._on_follower_response(m, self._followers[m.sender])
+            case "MsgTransferLeader" if self.role == "leader":
+                self.transfer_leadership(m.sender)
+            case "MsgTimeoutNow":
+                self._campaign("candidate")
+
+    def propose(self, entries: list[Entry]) -> bool:
+        """Returns False if the entries are dropped. Otherwise they may or may not be committed."""
+        if self.leader == NOBODY or self._successor != NOBODY:
+            return False
+        if self.role != "leader":
+            self._outbox.append(Message("MsgProp", self.leader, self.id, term=0, entries=entries))
+            return True
+        for entry in entries:
+            index = self.storage.last_index + 1
+            if entry.type == "EntryConfChange":
+                if self._pending_change > self.applied:
+                    return False
+                self._pending_change = index
+            self.storage.append(Entry(entry.data, entry.type, self.storage.term, index))
+        return True
+
+    def set_voters(self, voters: set[int]):
+        """Call this when a membership change or a snapshot is applied."""
+        self.voters = voters
+        if self.role == "leader":
+            self._followers = {peer: self._followers.get(peer) or Progress(self.storage.last_index + 1)
+                               for peer in voters - {self.id}}
+
+    def transfer_leadership(self, to: int | None = None):
+        """Asks for a member to take over; by default, if this one leads, the follower that can do so soonest."""
+        if self.role != "leader":
+            if to is not None and self.leader != NOBODY:
+                self._outbox.append(Message("MsgTransferLeader", self.leader, to, self.storage.term))
+            return
+        if to is None:
+            responding = [peer for peer, progress in self._followers.items() if not progress.probing]
+            to = max(responding, key=lambda peer: self._followers[peer].match, default=NOBODY)
+        if to in self._followers and self._successor == NOBODY:
+            self._successor, self._elapsed = to, 0
+            self._followers[to].due = True  # Its response shows when it has caught up.
+
+    def report_unreachable(self, peer: int):
+        progress = self._followers.get(peer)
+        if progress and not progress.probing:
+            progress.probe(progress.match + 1)
+
+    def report_snapshot(self, peer: int, succeeded: bool):
+        progress = self._followers.get(peer)
+        if progress and progress.snapshot:
+            # It goes on when the follower responds, so that a dead one does not get snapshot after snapshot.
+            progress.probe((progress.snapshot if succeeded else progress.match) + 1, paused=True)
+
+    def flush(self) -> list[Message]:
+        """Makes all changes durable, and only then returns the messages that depend on them."""
+        if self.role == "leader":
+            self._advance_commit()
+            for peer, progress in self._followers.items():
+                if not progress.paused:
+                    self._replicate(peer, progress)
+        self.storage.sync()
+        messages, self._outbox = self._outbox, []
+        return messages
+
+    # Elections
+
+    def _become(self, role, term, leader=NOBODY):
+        if term > self.storage.term:
+            self.storage.term, self.storage.vote = term, NOBODY
+        if leader != NOBODY:
+            log.info("%x leads term %d", leader, term)
+        self.role, self.leader = role, leader
+        self._elapsed, self._election_timeout = 0, random.randrange(ELECTION_TICKS, 2 * ELECTION_TICKS)
+        self._votes, self._followers, self._successor = set(), {}, NOBODY
+        self._pending_change = self.storage.last_index  # Any entry so far may change the members.
+
+    def _campaign(self, role):
+        """A pre-candidate only asks whether it would win, so that a member that is cut off disturbs nobody."""
+        if self.id not in self.voters:
+            return
+        term, last = self.storage.term + 1, self.storage.last_index
+        if role == "candidate":
+            self._become(role, term)
+            self.storage.vote = self.id
+        else:
+            self._become(role, self.storage.term)
+        request = "MsgVote" if role == "candidate" else "MsgPreVote"
+        for peer in self.voters - {self.id}:
+            self._send(request, peer, term=term, index=last, log_term=self.storage.term_at(last))
+        self._count_vote(self.id)
+
+    def _count_vote(self, voter):
+        self._votes.add(voter)
+        if not self._is_majority(self._votes):
+            return
+        if self.role == "pre-candidate":
+            self._campaign("candidate")
+        else:
+            self._become("leader", self.storage.term, self.id)
+            self.set_voters(self.voters)
+            self.propose([Entry()])  # A leader can commit only entries of its own term.
+
+    def _on_vote_request(self, m):
+        last = self.storage.last_index
+        grant = (m.log_term, m.index) >= (self.storage.term_at(last), last)
+        if m.type == "MsgPreVote":
+            has_leader = self.leader != NOBODY and self._elapsed < ELECTION_TICKS
+            grant = grant and m.term > self.storage.term and not has_leader
+        else:
+            grant = grant and self.storage.vote in (NOBODY, m.sender)
+            if grant:
+                self.storage.vote, self._elapsed = m.sender, 0
+        self._send(m.type + "Resp", m.sender, term=m.term if grant else self.storage.term, reject=not grant)
+
+    def _check_quorum(self):
+        """Once per election timeout, a leader gives up a transfer, and steps down if it is cut off."""
+        active = {peer for peer, progress in self._followers.items() if progress.active}
+        for progress in self._followers.values():
+            progress.active = False
+        self._elapsed, self._successor = 0, NOBODY
+        if not self._is_majority(active | {self.id}):
+            self._become("follower", self.storage.term)
+
+    def _is_majority(self, members):
+        return len(members & self.voters) > len(self.voters) // 2
+
+    # A follower
+
+    def _on_leader_message(self, m):
+        storage = self.storage
+        if self.leader != m.sender:
+            self._become("follower", m.term, m.sender)
+        self._elapsed = 0
+        if m.type == "MsgHeartbeat":
+            storage.commit = max(storage.commit, m.commit)
+            self._send("MsgHeartbeatResp", m.sender)
+        elif m.type == "MsgSnap":
+            if m.snapshot.index > storage.commit:
+                storage.compact(m.snapshot)
+            self._send("MsgAppResp", m.sender, index=storage.commit)
+        elif m.index < storage.commit:
+            self._send("MsgAppResp", m.sender, index=storage.commit)
+        elif storage.term_at(m.index) == m.log_term:
+            for entry in m.entries:
+                storage.append(entry)
+            last = m.index + len(m.entries)
+            storage.commit = max(storage.commit, min(m.commit, last))
+            self._send("MsgAppResp", m.sender, index=last)
+        else:
+            hint = min(m.index, storage.last_index)
+            self._send("MsgAppResp", m.sender, index=m.index, reject=True, reject_hint=hint,
+                       log_term=storage.term_at(hint))
+
+    # A leader
+
+    def _replicate(self, peer, progress):
+        storage = self.storage
+        if progress.next <= storage.snapshot.index:
+            progress.probe(progress.next, paused=True)
+            progress.snapshot = storage.snapshot.index
+            self._send("MsgSnap", peer, snapshot=storage.snapshot)
+            return
+        previous = progress.next - 1
+        has_room = progress.probing or previous - progress.match < MAX_ENTRIES_IN_FLIGHT
+        entries = storage.entries(progress.next, previous + MAX_ENTRIES_PER_MESSAGE) if has_room else []
+        if entries or progress.due or progress.probing:
+            self._send("MsgApp", peer, index=previous, log_term=storage.term_at(previous), entries=entries,
+                       commit=storage.commit)
+            progress.due, progress.paused = False, progress.probing
+            if not progress.probing:
+                progress.next += len(entries)  # Optimistic, which is why Raft wants to hear of lost messages.
+
+    def _on_follower_response(self, m, progress):
+        progress.active = True
+        if m.type == "MsgHeartbeatResp":
+            # Find out whether an append was lost without a report.
+            if not progress.snapshot and (progress.probing or progress.match < self.storage.last_index):
+                progress.paused, progress.due = False, True
+        elif m.reject:
+            is_stale = m.index <= progress.match or progress.probing and m.index != progress.next - 1
+            if not is_stale and not progress.snapshot:
+                progress.probe(max(progress.match + 1, min(m.index, m.reject_hint + 1)))
+        elif m.index >= max(progress.match, progress.snapshot):
+            progress.match, progress.next = m.index, max(progress.next, m.index + 1)
+            progress.probing, progress.paused, progress.snapshot = False, False, 0
+            if m.sender == self._successor and m.index == self.storage.last_index:
+                log.info("sending MsgTimeoutNow to %x", m.sender)
+                self._send("MsgTimeoutNow", m.sender)
+
+    def _advance_commit(self):
+        matches = [self.storage.last_index, *(progress.match for progress in self._followers.values())]
+        index = sorted(matches, reverse=True)[len(matches) // 2]
+        if index > self.storage.commit and self.storage.term_at(index) == self.storage.term:
+            self.storage.commit = index
+            for progress in self._followers.values():
+                progress.due = True
+
+    def _send(self, message_type, to, term=None, **fields):
+        self._outbox.append(Message(message_type, to, self.id, term or self.storage.term, **fields))

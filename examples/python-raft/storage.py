@@ -1,0 +1,70 @@
+"""What Raft must not forget in a crash, in one SQLite database."""
+
+import sqlite3
+from pathlib import Path
+
+from raftpb import Entry, Snapshot
+
+
+class Storage:
+    """The term, the vote, the commit index, the latest snapshot and the entries after it.
+
+    Changes become durable together, in `sync`.
+    """
+
+    def __init__(self, directory: Path):
+        directory.mkdir(parents=True, exist_ok=True)
+        self._db = sqlite3.connect(directory / "raft.db")
+        self._db.executescript("""
+            PRAGMA locking_mode = EXCLUSIVE;
+            PRAGMA journal_mode = WAL;
+            PRAGMA synchronous = FULL;
+            CREATE TABLE IF NOT EXISTS state (id INTEGER PRIMARY KEY, term, vote, committed);
+            CREATE TABLE IF NOT EXISTS snapshot (id INTEGER PRIMARY KEY, idx, term, data);
+            CREATE TABLE IF NOT EXISTS entries (data, type, term, idx INTEGER PRIMARY KEY);
+            INSERT OR IGNORE INTO state VALUES (1, 0, '0', 0);
+            INSERT OR IGNORE INTO snapshot VALUES (1, 0, 0, x'');
+        """)
+        self.term, vote, self.commit = self._db.execute("SELECT term, vote, committed FROM state").fetchone()
+        self.vote = int(vote)  # Stored as text, because SQLite's integers are signed.
+        self.snapshot = Snapshot(*self._db.execute("SELECT idx, term, data FROM snapshot").fetchone())
+        self._synced = (self.term, self.vote)
+
+    @property
+    def last_index(self) -> int:
+        return self._db.execute("SELECT max(idx) FROM entries").fetchone()[0] or self.snapshot.index
+
+    def term_at(self, index: int) -> int | None:
+        """None if the log does not have this entry, or no longer has it."""
+        if index == self.snapshot.index:
+            return self.snapshot.term
+        row = self._db.execute("SELECT term FROM entries WHERE idx = ?", [index]).fetchone()
+        return row[0] if row else None
+
+    def entries(self, first: int, last: int) -> list[Entry]:
+        rows = self._db.execute("SELECT * FROM entries WHERE idx BETWEEN ? AND ? ORDER BY idx", [first, last])
+        return [Entry(*row) for row in rows]
+
+    def append(self, entry: Entry):
+        """Adds an entry. If the log has one of another term at that index, it is cut off there first."""
+        if self.term_at(entry.index) != entry.term:
+            self._db.execute("DELETE FROM entries WHERE idx >= ?", [entry.index])
+            self._db.execute("INSERT INTO entries VALUES (?, ?, ?, ?)",
+                             [entry.data, entry.type, entry.term, entry.index])
+
+    def compact(self, snapshot: Snapshot):
+        """Replaces the entries up to a snapshot. Later ones stay only if they continue it."""
+        last = snapshot.index if self.term_at(snapshot.index) == snapshot.term else self.last_index
+        self._db.execute("DELETE FROM entries WHERE idx <= ?", [last])
+        self._db.execute("UPDATE snapshot SET idx = ?, term = ?, data = ?",
+                         [snapshot.index, snapshot.term, snapshot.data])
+        self.snapshot = snapshot
+        self.commit = max(self.commit, snapshot.index)
+
+    def sync(self):
+        # A new commit index alone is not worth an fsync: the leader repeats it.
+        if self._db.in_transaction or self._synced != (self.term, self.vote):
+            self._db.execute("UPDATE state SET term = ?, vote = ?, committed = ?",
+                             [self.term, str(self.vote), self.commit])
+            self._db.commit()
+            self._synced = (self.term, self.vote)
