@@ -25,7 +25,7 @@ jobs:
         run: apt-get -qq update && apt-get -qq install -y git ca-certificates bzip2
       - uses: actions/checkout@v4
         with:
-          # The API check builds the last release from the history.
+          # The API check and the rolling upgrade build earlier commits from the history.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:

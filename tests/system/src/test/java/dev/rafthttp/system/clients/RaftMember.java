@@ -29,6 +29,7 @@ final class RaftMember implements AutoCloseable {
     /** A machine that is busy with other tests may need a minute for what takes a second. */
     static final Duration PATIENCE = Duration.ofMinutes(3);
 
+    private static final String HEAP = "-Xmx128m";
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -61,22 +62,38 @@ final class RaftMember implements AutoCloseable {
         return peers;
     }
 
-    void startSidecar() throws IOException {
-        startSidecar(peers);
+    /** @param more further options */
+    void startSidecar(String... more) {
+        startSidecar(rafthttp(sidecarArguments(peers, more)));
     }
 
     /** @param announced where the others reach it: {@link #peers}, or a proxy before that */
-    void startSidecar(URI announced) throws IOException {
-        sidecar = sidecar(announced).start(folder.resolve("sidecar.log"));
+    void startSidecar(URI announced) {
+        startSidecar(rafthttp(sidecarArguments(announced)));
     }
 
     /** Starts the sidecar in a network namespace, so the node needs a Unix socket to reach it. */
-    void startSidecar(Loopback network, String... more) throws IOException {
-        sidecar = Command.of(network.command(sidecar(peers, more).words())).start(folder.resolve("sidecar.log"));
+    void startSidecar(Loopback network, String... more) {
+        startSidecar(Command.of(network.command(rafthttp(sidecarArguments(peers, more)).words())));
     }
 
-    private Command sidecar(URI announced, String... more) {
-        List<String> options = new ArrayList<>(List.of(
+    /** Starts the sidecar of another build, with the same directories. */
+    void startSidecar(Path launcher, String... more) {
+        List<String> command = new ArrayList<>(List.of(launcher.toString()));
+        command.addAll(sidecarArguments(peers, more));
+        startSidecar(Command.of(command).env("JAVA_OPTS", HEAP).env("XDG_CACHE_HOME", folder.resolve("cache")));
+    }
+
+    private void startSidecar(Command command) {
+        sidecar = command.start(folder.resolve("sidecar.log"));
+    }
+
+    private static Command rafthttp(List<String> arguments) {
+        return Jvm.rafthttp(List.of(HEAP), arguments);
+    }
+
+    private List<String> sidecarArguments(URI announced, String... more) {
+        List<String> arguments = new ArrayList<>(List.of(
                 "sidecar",
                 "--member-id=" + id,
                 "--cluster-id=1",
@@ -85,15 +102,25 @@ final class RaftMember implements AutoCloseable {
                 "--listen-node=" + toNode,
                 "--snapshot-dir=" + folder.resolve("snapshots"),
                 "--state-dir=" + folder.resolve("state")));
-        options.addAll(List.of(more));
-        return Jvm.rafthttp(List.of("-Xmx128m"), options);
+        arguments.addAll(List.of(more));
+        return arguments;
     }
 
-    /** What the sidecar's API responds at its Unix socket. */
+    /** A request to the sidecar's API at its Unix socket. */
+    Command curl(String path, String... options) {
+        List<String> command =
+                new ArrayList<>(List.of("curl", "-sSf", "--unix-socket", toNode.getPath(), "http://localhost" + path));
+        command.addAll(List.of(options));
+        return Command.of(command);
+    }
+
+    /** Gets JSON from the sidecar's API at its Unix socket, as soon as the sidecar has started. */
     JsonObject askSidecar(String path) {
-        String json = Command.of("curl", "-sSf", "--unix-socket", toNode.getPath(), "http://localhost" + path)
-                .check();
-        return JsonParser.parseString(json).getAsJsonObject();
+        Command.Result response = await("GET " + path + " at the sidecar whose log is in " + folder)
+                .atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .until(() -> curl(path).run(), result -> result.status() == 0);
+        return JsonParser.parseString(response.stdout()).getAsJsonObject();
     }
 
     /** Starts {@code verify-node} in the place of the sidecar. */
@@ -106,7 +133,7 @@ final class RaftMember implements AutoCloseable {
                 "--timeout=30s",
                 "--entries=1200"));
         members.forEach(member -> options.add("--peer=" + member.id + "=" + member.peers));
-        sidecar = Jvm.rafthttp(List.of("-Xmx128m"), options).start(folder.resolve("verify-node.log"));
+        sidecar = rafthttp(options).start(folder.resolve("verify-node.log"));
     }
 
     /** What {@code verify-node} has printed when it has ended. */
