@@ -439,7 +439,12 @@ fn all_fields_survive_on_every_lane_between_real_sidecars() {
     assert_eq!(take(), beat);
     for group in [7, 8] {
         let snapshot = Envelope { group, member: 2, message: snapshot.clone() };
-        sender.client.send_group_snapshot(&snapshot, format!("of {group}").as_bytes()).unwrap();
+        if group == 7 {
+            sender.client.send_group_snapshot(&snapshot, "of 7".as_bytes()).unwrap();
+        } else {
+            fs::write(of_test("SNAPSHOT_SOURCE_DIR") + "/data", "of 8").unwrap();
+            sender.client.send_group_snapshot_file(&snapshot, "data").unwrap();
+        }
         assert_eq!(take().group, group);
         sender.expect("snapshot 2 Finish");
     }

@@ -53,13 +53,15 @@ class RustClientIT {
         PeerTls tls = new TestCa("ca").mutual(folder, "node", "127.0.0.1");
         Path token = Files.writeString(folder.resolve("token"), "secret\n");
         Path socket = folder.resolve("socket").toAbsolutePath();
+        Path sources = Files.createDirectory(folder.resolve("sources"));
 
         start(
                 "1",
                 "--listen-node=" + node,
                 "--node-cert-file=" + tls.certFile(),
                 "--node-key-file=" + tls.keyFile(),
-                "--node-token-file=" + token);
+                "--node-token-file=" + token,
+                "--snapshot-source-dir=" + sources);
         start("2", "--listen-node=unix:" + socket);
         HttpClient client = HttpClient.newBuilder()
                 .sslContext(TlsMaterial.load(tls).newContext())
@@ -75,6 +77,7 @@ class RustClientIT {
         Toolchains.cargo(CRATE, folder.resolve("target"), "test", "--", "--include-ignored")
                 .env("SIDECAR_1", node)
                 .env("SIDECAR_2", "unix:" + socket)
+                .env("SNAPSHOT_SOURCE_DIR", sources)
                 .env("TOKEN_FILE", token)
                 .env("CA_FILE", tls.trustedCaFile().orElseThrow())
                 .check();

@@ -39,6 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ShardedStoreIT {
     private static final int GROUPS = 1_000;
+
+    /** The store gives a handover 2 s, which is enough for this many groups even on a busy machine. */
+    private static final int FEW_GROUPS = 30;
+
     private static final Duration IDLE = Soak.of(Duration.ofMinutes(5));
     private static final int CLIENTS = 48;
     private static final int WRITES_PER_PHASE = 200;
@@ -161,11 +165,39 @@ class ShardedStoreIT {
         }
     }
 
+    @Test
+    void shouldHandOverAllGroupsWhenAMemberIsSignalledTogetherWithItsSidecar() throws IOException {
+        for (RaftMember member : members) {
+            // Longer than this test waits, so that only a handover can give a group a new leader.
+            start(member, "5m", FEW_GROUPS);
+        }
+        awaitLeaders();
+        RaftMember leaving = members.get(0);
+        List<RaftMember> others = members.subList(1, members.size());
+        IntStream.range(0, FEW_GROUPS).forEach(i -> leaving.get("PUT", "/kv/key-" + i, "before"));
+        assertThat(count(leaving, "leading")).isPositive();
+
+        assertThat(leaving.terminate()).containsExactly(0, 0);
+
+        eventually("leaders among the others")
+                .until(() -> others.stream()
+                                .mapToLong(each -> count(each, "leading"))
+                                .sum()
+                        == FEW_GROUPS);
+        IntStream.range(0, FEW_GROUPS)
+                .forEach(i -> assertThat(others.get(0).get("GET", "/kv/key-" + i, ""))
+                        .isEqualTo("before"));
+    }
+
     private void start(RaftMember member, String electionTimeout) throws IOException {
+        start(member, electionTimeout, GROUPS);
+    }
+
+    private void start(RaftMember member, String electionTimeout, int groups) throws IOException {
         String urls =
                 members.stream().map(each -> each.id() + "=" + each.peers()).collect(Collectors.joining(","));
         member.startSidecar(network, "--check-safety");
-        member.startNode(program, urls, "--groups=" + GROUPS, "--election-timeout=" + electionTimeout);
+        member.startNode(program, urls, "--groups=" + groups, "--election-timeout=" + electionTimeout);
     }
 
     private static WriteLoad.Client client(RaftMember member, AcknowledgedWrites writes) {

@@ -1,0 +1,225 @@
+//go:build sidecars
+
+// Each test needs new sidecars for members 1 and 2 of cluster 1, at the URLs in SIDECAR_1 and SIDECAR_2. EtcdRaft36IT
+// starts them.
+
+package etcdraft36
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log"
+	"log/slog"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"rafthttp.dev/sidecar"
+)
+
+const (
+	tick    = 20 * time.Millisecond
+	timeout = 3 * time.Minute
+)
+
+// A replica is a Raft node of a two-member group. Only member 1 campaigns.
+type replica struct {
+	raft.Node
+	storage *raft.MemoryStorage
+	applied atomic.Int64 // The number of proposals.
+}
+
+// newReplica gives member 1 a log that begins with a snapshot, and member 2 none, so that the snapshot has to travel.
+func newReplica(t *testing.T, member uint64) *replica {
+	r := &replica{storage: raft.NewMemoryStorage()}
+	if member == 1 {
+		metadata := raftpb.SnapshotMetadata{Index: 1, Term: 1, ConfState: raftpb.ConfState{Voters: []uint64{1, 2}}}
+		check(t, r.storage.ApplySnapshot(raftpb.Snapshot{Metadata: metadata}))
+		check(t, r.storage.SetHardState(raftpb.HardState{Term: 1, Commit: 1}))
+	}
+	// One entry per message, and a window that is larger than the client's backlog for a group.
+	r.Node = raft.RestartNode(&raft.Config{ID: member, ElectionTick: 1 << 20, HeartbeatTick: 1, Storage: r.storage,
+		MaxSizePerMsg: 1, MaxCommittedSizePerReady: 1 << 20, MaxInflightMsgs: 1 << 20,
+		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}})
+	return r
+}
+
+// start runs the replica's loop until the test ends.
+func (r *replica) start(t *testing.T, send func([]raftpb.Message)) {
+	stop, stopped := make(chan struct{}), make(chan struct{})
+	t.Cleanup(func() { close(stop); <-stopped })
+	go func() {
+		defer close(stopped)
+		defer r.Stop()
+		for ticks := time.Tick(tick); ; {
+			select {
+			case <-stop:
+				return
+			case <-ticks:
+				r.Tick()
+			case ready := <-r.Ready():
+				if !raft.IsEmptySnap(ready.Snapshot) {
+					check(t, r.storage.ApplySnapshot(ready.Snapshot))
+				}
+				check(t, r.storage.Append(ready.Entries))
+				send(ready.Messages)
+				for _, entry := range ready.CommittedEntries {
+					if len(entry.Data) > 0 {
+						r.applied.Add(1)
+					}
+				}
+				r.Advance()
+			}
+		}
+	}()
+}
+
+// elect campaigns until a request for a vote and its response get through: the sidecars may still be connecting.
+func (r *replica) elect(t *testing.T) {
+	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); {
+		check(t, r.Campaign(context.Background()))
+		if within(2*time.Second, func() bool { return r.Status().Lead == 1 }) {
+			await(t, "the follower's snapshot", func() bool { return r.Status().Progress[2].Match > 1 })
+			return
+		}
+	}
+	t.Fatal("no leader within ", timeout)
+}
+
+// groups is a member with several groups.
+type groups struct {
+	replicas map[uint64]*replica
+	// Group 1 takes no messages while this is locked.
+	stall sync.RWMutex
+	// While this is set, Raft learns of no loss.
+	ignoresReports atomic.Bool
+	hasDropped     atomic.Bool
+}
+
+func startGroups(t *testing.T, member uint64) *groups {
+	g := &groups{replicas: map[uint64]*replica{1: newReplica(t, member), 2: newReplica(t, member)}}
+	config := configOf(member)
+	config.Log = slog.New(slog.NewTextHandler(g, nil))
+	client, err := StartGroups(config, g)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	for group, r := range g.replicas {
+		r.start(t, func(messages []raftpb.Message) {
+			var envelopes []Envelope
+			for _, m := range messages {
+				envelopes = append(envelopes, Envelope{Group: group, Member: m.To, Message: m})
+			}
+			client.SendGroups(envelopes)
+		})
+	}
+	return g
+}
+
+// Write takes the client's log, which is the only place where it mentions the received messages that it drops.
+func (g *groups) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "dropping received messages") {
+		g.hasDropped.Store(true)
+	}
+	return os.Stderr.Write(line)
+}
+
+func (g *groups) Step(ctx context.Context, e Envelope) error {
+	if e.Group == 1 {
+		g.stall.RLock()
+		defer g.stall.RUnlock()
+	}
+	return g.replicas[e.Group].Step(ctx, e.Message)
+}
+
+func (g *groups) ReportUnreachable(member uint64) {
+	for group := range g.replicas {
+		g.ReportDropped(member, group)
+	}
+}
+
+func (g *groups) ReportDropped(member, group uint64) {
+	if !g.ignoresReports.Load() {
+		g.replicas[group].ReportUnreachable(member)
+	}
+}
+
+func (g *groups) ReportSnapshot(_, group, replica uint64, received bool) {
+	adapter{g.replicas[group]}.ReportSnapshot(replica, received)
+}
+
+func TestRaftReplicatesWithoutGroups(t *testing.T) {
+	leader, follower := newReplica(t, 1), newReplica(t, 2)
+	for member, r := range map[uint64]*replica{1: leader, 2: follower} {
+		client, err := Start(configOf(member), r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(client.Close)
+		r.start(t, client.Send)
+	}
+	leader.elect(t)
+
+	check(t, leader.Propose(context.Background(), []byte("value")))
+
+	await(t, "the entry", func() bool { return follower.applied.Load() == 1 })
+}
+
+func TestRaftRecoversWhatTheClientDropsOfAStalledGroup(t *testing.T) {
+	leader, follower := startGroups(t, 1), startGroups(t, 2)
+	for _, r := range leader.replicas {
+		r.elect(t)
+	}
+	leader.ignoresReports.Store(true)
+	follower.stall.Lock()
+	resume := sync.OnceFunc(follower.stall.Unlock)
+	defer resume()
+
+	var proposed int64
+	await(t, "a drop", func() bool {
+		for range 100 {
+			check(t, leader.replicas[1].Propose(context.Background(), []byte("stalled")))
+			proposed++
+		}
+		return follower.hasDropped.Load()
+	})
+	check(t, leader.replicas[2].Propose(context.Background(), []byte("healthy")))
+	await(t, "the entry of the healthy group", func() bool { return follower.replicas[2].applied.Load() == 1 })
+	resume()
+
+	await(t, "all entries of the stalled group", func() bool { return follower.replicas[1].applied.Load() == proposed })
+}
+
+func configOf(member uint64) sidecar.Config {
+	return sidecar.Config{URL: os.Getenv(fmt.Sprint("SIDECAR_", member)), Member: member, Cluster: 1}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func await(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	if !within(timeout, condition) {
+		t.Fatalf("waited %v for %s", timeout, what)
+	}
+}
+
+func within(limit time.Duration, condition func() bool) bool {
+	for deadline := time.Now().Add(limit); !condition(); time.Sleep(tick) {
+		if time.Now().After(deadline) {
+			return false
+		}
+	}
+	return true
+}
