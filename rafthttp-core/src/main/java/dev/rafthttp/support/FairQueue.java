@@ -23,16 +23,10 @@ import org.jspecify.annotations.Nullable;
  * share the output by bytes (start-time fair queueing; Goyal, Vin and Cheng, 1996). Heartbeats, votes and responses
  * take turns separately from data, so that they do not wait for a round of large messages.
  *
- * <p>A flow may fill half of the queue. When the whole queue is full, it drops the newest messages of the largest
- * backlogs. Size alone would let thousands of stalled or flooding groups, each with a small backlog, displace one
- * healthy group with large entries, so history counts too:
- *
- * <ul>
- *   <li>A flow that loses messages is <i>congested</i> for a second or more. It only gets space that is free,
- *       is served at a lower rate, and loses messages first.
- *   <li>A backlog that has formed in the last second may be a burst. It loses messages only after older ones of at
- *       least half the average size.
- * </ul>
+ * <p>A flow may fill half of the queue. When the whole queue is full, the flow with the highest penalty loses its newest
+ * messages. The penalty is one for each message that the flow has lost, fading within seconds, plus the age in seconds
+ * of its backlog, if that is large. Size alone would let thousands of stalled or flooding groups, each with a small
+ * backlog, displace one healthy group with large entries. A flow with recent losses is also served at a lower rate.
  */
 public final class FairQueue {
     /** What a message counts beside its {@linkplain Messages#weight weight}: about the heap of its objects. */
@@ -41,11 +35,11 @@ public final class FairQueue {
     /** What a message counts beside its weight when flows take turns: about its framing. */
     private static final int FRAME_BYTES = 16;
 
-    /** A healthy group drains its backlog much sooner. Also how long congestion lasts after a loss. */
-    private static final long STANDING_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** A loss fades to 1/e in this time. Raft retries several times meanwhile, so the losses of a flood add up. */
+    private static final double FADE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** How long each rejected message prolongs congestion. A flow that offers fewer than 100 per second recovers. */
-    private static final long PROLONGATION_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    /** A flow is congested while its losses exceed this: for 1.4 s after a single one. */
+    private static final double CONGESTED_LOSSES = 0.5;
 
     /**
      * A flow that drains, and begins again less often than this, is served at once, like a sparse flow in FQ-CoDel (RFC
@@ -66,6 +60,10 @@ public final class FairQueue {
     private final long maxBytes;
     private final LongSupplier clock;
     private final Map<Key, Flow> flows = new HashMap<>();
+
+    /** The flows that have had bytes since the last pruning. Often far fewer than all, so eviction looks only here. */
+    private final List<Flow> backlogs = new ArrayList<>();
+
     private final Tier urgent = new Tier(1);
     private final Tier data = new Tier(1);
     private final Tier congested = new Tier(8);
@@ -98,9 +96,11 @@ public final class FairQueue {
         private long bytes;
         private boolean isLossless;
         private boolean isHeld;
+        private boolean isListed;
         private long busySinceNanos;
         private boolean isCongested;
-        private long congestedUntilNanos;
+        private double losses;
+        private long lastLossNanos;
 
         // Its place in a tier: the virtual time of its next message, and a number that orders equal times.
         private boolean isScheduled;
@@ -110,6 +110,16 @@ public final class FairQueue {
 
         private Flow(boolean isData) {
             this.isData = isData;
+        }
+
+        private double lossesAt(long nowNanos) {
+            return losses == 0 ? 0 : losses * Math.exp((lastLossNanos - nowNanos) / FADE_NANOS);
+        }
+
+        private void lost(long nowNanos) {
+            losses = lossesAt(nowNanos) + 1;
+            lastLossNanos = nowNanos;
+            isCongested = true;
         }
 
         private boolean isReady() {
@@ -167,14 +177,18 @@ public final class FairQueue {
     public boolean offer(Envelope envelope, Collection<Envelope> evicted) {
         Flow flow = flowOf(envelope);
         long size = sizeOf(envelope);
-        if (flow.isCongested && clock.getAsLong() - flow.congestedUntilNanos > 0) {
+        if (flow.isCongested && flow.lossesAt(clock.getAsLong()) < CONGESTED_LOSSES) {
             flow.isCongested = false;
         }
         if (!hasSpace(flow, size)) {
-            rejected(flow, clock.getAsLong());
+            flow.lost(clock.getAsLong());
             return false;
         }
         append(flow, envelope, size);
+        if (!flow.isListed) {
+            flow.isListed = true;
+            backlogs.add(flow);
+        }
         if (bytes > maxBytes) {
             evict(evicted);
         }
@@ -191,11 +205,11 @@ public final class FairQueue {
         append(flow, envelope, 0);
     }
 
-    /** Makes a flow congested for a second, because its messages are being dropped further on. */
+    /** Counts a loss against a flow, because its messages are being dropped further on. */
     public void markCongested(MemberId peer, long group, Lane lane) {
         Flow flow = flows.get(new Key(peer.value(), group, lane == Lane.MSGAPP));
         if (flow != null) {
-            congest(flow, clock.getAsLong() + STANDING_NANOS);
+            flow.lost(clock.getAsLong());
         }
     }
 
@@ -301,10 +315,11 @@ public final class FairQueue {
         return flow;
     }
 
-    /** Idle flows are kept for their turn and their congestion, until there are too many. */
+    /** Idle flows are kept for their turn and their losses, until there are too many. */
     private void forgetIdleFlows() {
         if (flows.size() >= sweepAtFlows) {
             flows.values().removeIf(Flow::isIdle);
+            pruneBacklogs();
             for (Tier tier : tiers) {
                 tier.flows.removeIf(Flow::isIdle);
             }
@@ -323,10 +338,8 @@ public final class FairQueue {
     private boolean hasSpace(Flow flow, long size) {
         long space = spaceFor(size);
         long excess = size - space;
-        // Congested flows share what is free by dynamic thresholds (Choudhury and Hahne, 1998).
-        long share = flow.isCongested ? maxBytes - bytes - space : maxBytes / 2;
         return flow.queue.size() < maxFlowMessages
-                && flow.bytes + space <= share
+                && flow.bytes + space <= maxBytes / 2
                 && (excess == 0 || excessBytes == 0 || excessBytes + excess <= maxBytes / 2);
     }
 
@@ -365,40 +378,11 @@ public final class FairQueue {
         tier.flows.add(flow);
     }
 
-    private static void rejected(Flow flow, long nowNanos) {
-        long left = flow.isCongested ? flow.congestedUntilNanos - nowNanos + PROLONGATION_NANOS : STANDING_NANOS;
-        congest(flow, nowNanos + Math.min(left, STANDING_NANOS));
-    }
-
-    private static void congest(Flow flow, long untilNanos) {
-        flow.isCongested = true;
-        flow.congestedUntilNanos = untilNanos;
-    }
-
-    /** The order in which backlogs lose messages. */
-    private enum Rank {
-        /** Congested, or large and old. The largest is first. */
-        STANDING,
-        /** Large and new. The oldest is first. */
-        BURST,
-        /** The largest is first. */
-        SMALL
-    }
-
-    /** @param key orders the flows of one rank */
-    private record Victim(Flow flow, Rank rank, long key) implements Comparable<Victim> {
-        private static final Comparator<Victim> ORDER = Comparator.comparing(Victim::rank)
-                .thenComparingLong(Victim::key)
+    /** A backlog that may lose messages. The highest penalty is first. */
+    private record Victim(Flow flow, double penalty) implements Comparable<Victim> {
+        private static final Comparator<Victim> ORDER = Comparator.comparingDouble(Victim::penalty)
+                .reversed()
                 .thenComparingLong(victim -> victim.flow.ticket);
-
-        static Victim of(Flow flow, long largeBytes, long nowNanos) {
-            boolean isLarge = flow.bytes >= largeBytes;
-            long age = nowNanos - flow.busySinceNanos;
-            if (flow.isCongested || (isLarge && age > STANDING_NANOS)) {
-                return new Victim(flow, Rank.STANDING, -flow.bytes);
-            }
-            return isLarge ? new Victim(flow, Rank.BURST, -age) : new Victim(flow, Rank.SMALL, -flow.bytes);
-        }
 
         @Override
         public int compareTo(Victim other) {
@@ -408,21 +392,36 @@ public final class FairQueue {
 
     private void evict(Collection<Envelope> evicted) {
         long now = clock.getAsLong();
-        List<Flow> backlogs =
-                flows.values().stream().filter(flow -> flow.bytes > 0).toList();
-        long largeBytes = bytes / backlogs.size() / 2;
-        PriorityQueue<Victim> victims = new PriorityQueue<>(
-                backlogs.stream().map(flow -> Victim.of(flow, largeBytes, now)).toList());
+        pruneBacklogs();
+        PriorityQueue<Victim> victims = new PriorityQueue<>(backlogs.stream()
+                .map(flow -> new Victim(flow, flow.lossesAt(now) + ageSeconds(flow, now)))
+                .toList());
         while (bytes > maxBytes - maxBytes / EVICTED_FRACTION) {
-            Flow flow = victims.remove().flow;
+            Flow flow = victims.element().flow;
             Envelope newest = flow.queue.removeLast();
             count(flow, -1, sizeOf(newest));
-            congest(flow, now + STANDING_NANOS);
+            flow.lost(now);
             evicted.add(newest);
-            if (flow.bytes > 0) {
-                victims.add(Victim.of(flow, largeBytes, now));
+            if (flow.bytes == 0) {
+                victims.remove();
             }
         }
+    }
+
+    private void pruneBacklogs() {
+        backlogs.forEach(flow -> flow.isListed = flow.bytes > 0);
+        backlogs.removeIf(flow -> !flow.isListed);
+    }
+
+    /** The age that counts against a backlog. */
+    private double ageSeconds(Flow flow, long nowNanos) {
+        if (flow.bytes < bytes / backlogs.size() / 2) {
+            return 0;
+        }
+        // Turns go by bytes, so messages above the average size have to wait longer through no fault of theirs.
+        double relativeSize = (double) flow.bytes / flow.queue.size() * messages / bytes;
+        // At least 1 ns, so that a large backlog is ahead of a small one however coarse the clock is.
+        return Math.max(1, nowNanos - flow.busySinceNanos) / 1e9 / Math.max(1, relativeSize);
     }
 
     @Override

@@ -163,8 +163,40 @@ class FairQueueTest {
         assertThat(passed).isEqualTo(8);
     }
 
+    /** Each of the others offers less than the healthy group, and seldom, but together far more than is polled. */
+    @ParameterizedTest
+    @CsvSource({"8192, 300", "65536, 1500"})
+    void shouldPassEveryMessageOfAHealthyGroupWhenThousandsOfOthersLoseMessagesRarely(int bytes, long roundMillis) {
+        for (int round = 0; round < 8; round++) {
+            LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, bytes));
+            offer(HEALTHY, MIB);
+            // The receiver has no room for them.
+            poll(4 * MIB).keySet().stream()
+                    .filter(group -> group != HEALTHY)
+                    .forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+            nanos += Duration.ofMillis(roundMillis).toNanos();
+
+            assertThat(dropped.removeIf(each -> each.group() == HEALTHY))
+                    .as("loss in round %d", round)
+                    .isFalse();
+            dropped.clear();
+        }
+    }
+
     @Test
-    void shouldGiveAGroupItsFullShareAgainASecondAfterItsLastLoss() {
+    void shouldNotDropALargeMessageForWaitingBehindManySmallerOnes() {
+        LongStream.rangeClosed(1, 100).forEach(group -> offer(group, 50_000));
+        offer(HEALTHY, MIB);
+        for (long group = 101; group <= 300; group++) {
+            nanos += 100_000;
+            offer(group, 50_000);
+        }
+
+        assertThat(dropped).extracting(Envelope::group).isNotEmpty().doesNotContain(HEALTHY);
+    }
+
+    @Test
+    void shouldGiveAGroupItsFullShareAgainSoonAfterItsLastLoss() {
         flood(1, 10_000);
         LongStream.range(0, 300).forEach(i -> offer(2, 10_000));
         assertThat(poll(900_000).get(1L)).isBetween(80_000L, 130_000L);
