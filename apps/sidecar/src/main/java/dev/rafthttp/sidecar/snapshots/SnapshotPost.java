@@ -11,11 +11,13 @@ import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.Rejections;
+import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,6 +28,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Fields;
 import org.eclipse.jetty.util.IO;
@@ -38,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread at a time reads the frame. Afterwards any thread may respond, also while another reads the data.
  */
-final class SnapshotPost implements NodeFrameDecoder.Sink {
+final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private static final String FORMAT =
             "; the body is a big-endian u64 length, that many bytes of a message, and the data";
 
@@ -77,7 +80,7 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
             reject(Json.statusOf(e), String.valueOf(e.getMessage()));
             return;
         }
-        readFrame();
+        new RequestBody(request, this).run();
     }
 
     private static Optional<String> fileOf(Request request) {
@@ -106,14 +109,10 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
         return Objects.requireNonNull(data);
     }
 
-    private void readFrame() {
+    @Override
+    public boolean bytes(ByteBuffer arrived) {
         try {
-            for (Content.Chunk chunk = request.read(); chunk != null; chunk = request.read()) {
-                if (!take(chunk)) {
-                    return;
-                }
-            }
-            request.demand(this::readFrame);
+            return take(arrived);
         } catch (FrameTooLargeException e) {
             reject(HttpStatus.PAYLOAD_TOO_LARGE_413, e.getMessage() + FORMAT);
         } catch (CorruptFrameException e) {
@@ -122,51 +121,55 @@ final class SnapshotPost implements NodeFrameDecoder.Sink {
             busy(e.getMessage() + ": send a smaller message, or try again later");
         } catch (IllegalArgumentException e) {
             reject(Json.statusOf(e), String.valueOf(e.getMessage()));
-        } catch (RuntimeException | Error e) {
-            // Jetty would only log it, and leave the request open.
-            if (stopReading()) {
-                callback.failed(e);
-            }
         }
+        return false;
     }
 
-    /** Returns whether the frame needs more chunks. */
-    private boolean take(Content.Chunk chunk) {
-        if (Content.Chunk.isFailure(chunk)) {
-            // A transient failure is the idle timeout. A silent node costs only the connection, so it may go on.
-            if (chunk.isLast() && stopReading()) {
-                Rejections.unreadable(request, response, callback, chunk.getFailure(), decoder.offset(), Json::errorOf);
-            }
-            return !chunk.isLast();
+    /** Returns whether to read on: to the end of the frame or, if a file is named, of the body. */
+    private boolean take(ByteBuffer arrived) {
+        if (message == null) {
+            decoder.decode(arrived, this);
         }
+        if (file.isPresent() && arrived.hasRemaining()) {
+            throw new IllegalArgumentException("the body goes on at offset " + decoder.offset()
+                    + ": expected only a frame, because a file is named");
+        }
+        if (message == null || file.isPresent()) {
+            return true;
+        }
+        send(message, ByteBuffer.wrap(BufferUtil.toArray(arrived)));
+        return false;
+    }
+
+    @Override
+    public void end() {
         try {
             if (message == null) {
-                decoder.decode(chunk.getByteBuffer(), this);
-            }
-            if (message == null && chunk.isLast()) {
                 throw new IllegalArgumentException("the body ends at offset " + decoder.offset()
                         + ", within its first frame: expected a big-endian u64 length, a Message of type MsgSnap,"
                         + " and the snapshot data");
             }
-            if (file.isPresent() && chunk.hasRemaining()) {
-                throw new IllegalArgumentException("the body goes on at offset " + decoder.offset()
-                        + ": expected only a frame, because a file is named");
-            }
-            if (message == null || (file.isPresent() && !chunk.isLast())) {
-                return true;
-            }
-            long size = request.getLength() < 0 ? SnapshotSource.UNKNOWN_SIZE : request.getLength() - decoder.offset();
-            data = new BodySource(chunk, request, size);
-        } finally {
-            if (data == null) {
-                chunk.release();
-            }
+            send(message, BufferUtil.EMPTY_BUFFER);
+        } catch (IllegalArgumentException e) {
+            reject(Json.statusOf(e), String.valueOf(e.getMessage()));
         }
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        if (stopReading()) {
+            Rejections.unreadable(request, response, callback, cause, decoder.offset(), Json::errorOf);
+        }
+    }
+
+    /** @param first the snapshot data that arrived together with the frame */
+    private void send(RoutedMessage snapshot, ByteBuffer first) {
+        long size = request.getLength() < 0 ? SnapshotSource.UNKNOWN_SIZE : request.getLength() - decoder.offset();
+        data = new BodySource(Content.Chunk.from(first, false), request, size);
         decoder.close();
         // Nothing is read while the snapshot waits for its turn, or for a slow peer. The transport has its own timeout.
         request.addIdleTimeoutListener(timeout -> false);
-        sender.accept(message, this);
-        return false;
+        sender.accept(snapshot, this);
     }
 
     /** Stops the decoder, because what follows is snapshot data. */
