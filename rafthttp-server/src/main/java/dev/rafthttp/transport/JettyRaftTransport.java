@@ -193,7 +193,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          */
         public Builder peer(MemberId id, String... urls) {
             check(!id.equals(member), "member " + id + " is this member itself, not a peer");
-            peers.put(id, PeerUrls.check(Stream.of(urls).map(URI::create).toList()));
+            peers.put(id, PeerUrls.check(Stream.of(urls).map(Builder::peerUrl).toList()));
             return this;
         }
 
@@ -442,7 +442,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return this;
         }
 
-        /** Limits connections and requests on the transport's own server. Default {@link AccessLimits#OF_JVM}. */
+        /**
+         * Limits connections and requests on the transport's own server. Without {@link #listen}, only the minimum body
+         * rate may differ from the default, {@link AccessLimits#OF_JVM}.
+         */
         public Builder access(AccessLimits limits) {
             access = requireNonNull(limits, "limits");
             return this;
@@ -510,6 +513,13 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             check(
                     checksums != Checksums.ON || peerDialect != Dialect.ETCD,
                     "checksums are on, but the peers have etcd's dialect, which has none");
+            // A relay enforces the limits in a server of its own.
+            check(
+                    !addresses.isEmpty()
+                            || !ListeningTransport.needsOwnServer(access)
+                            || !coupler.equals(StreamCoupler.NONE),
+                    "connection limits are set, but only the transport's own server enforces them: call listen, or"
+                            + " limit the connectors of the application's server instead");
             HeapLimits limits = limits();
             ReceiveBudget budget = receiveBudget != null ? receiveBudget : new ReceiveBudget(limits.receiveBytes());
             TransportRuntime runtime =
@@ -580,6 +590,12 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     Optional.ofNullable(compression),
                     Optional.ofNullable(executor),
                     Optional.ofNullable(scheduler));
+        }
+
+        /** The error of {@link URI#create} would show a password. */
+        private static URI peerUrl(String text) {
+            check(!text.contains("@"), "peer URL \"" + PeerUrls.redact(text) + "\" must not have a user");
+            return URI.create(text);
         }
 
         private static boolean restrictsCertificates(PeerTls files) {

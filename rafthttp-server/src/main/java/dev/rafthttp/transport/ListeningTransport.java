@@ -41,11 +41,14 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         server = new RaftHttpServer(runtime, loop, servlets, addresses);
     }
 
+    /** Whether limits differ from the defaults in more than the body rate, which the servlets enforce themselves. */
+    static boolean needsOwnServer(AccessLimits access) {
+        return !access.equals(AccessLimits.OF_JVM.withBodyBytesPerSecond(access.bodyBytesPerSecond()));
+    }
+
     @Override
     public void mountOn(ServletContextHandler context) {
-        AccessLimits access = runtime.environment().config().access();
-        // The servlets themselves enforce only the body rate.
-        if (!access.equals(AccessLimits.OF_JVM.withBodyBytesPerSecond(access.bodyBytesPerSecond()))) {
+        if (needsOwnServer(runtime.environment().config().access())) {
             throw new IllegalStateException(
                     "connection limits are set, but cannot be enforced in another server: limit its connectors instead");
         }

@@ -194,6 +194,12 @@ final class RelayArguments {
                         .orElse(known.cluster().toString()))
                 .orElse(local.orElse("cluster"));
         Storage storage = directories.storage(Directories.usual(owner, "relay"), state -> state.resolve("snapshots"));
+        // Only an upload has checksums, and it has to be stored.
+        OptionException.excludes(
+                TransportOptions.CHECKSUMS + " on",
+                transport.checksums == Checksums.ON,
+                "--max-snapshot-dir-bytes 0",
+                storage.snapshotQuota() == 0);
         DiscoveryOptions discovery = discovery();
         return new Plan(
                 derived,

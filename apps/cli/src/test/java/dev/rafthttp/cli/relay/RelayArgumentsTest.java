@@ -171,6 +171,7 @@ class RelayArgumentsTest {
         $ALONE --snapshot-rate=1MiB          | --snapshot-rate requires --local
         $ALONE --peer-compression=zstd       | --peer-compression requires --local
         $ALONE --peer-checksums=on           | --peer-checksums on requires --local
+        $BESIDE --peer-checksums=on --max-snapshot-dir-bytes=0 | on cannot be combined with --max-snapshot-dir-bytes 0
         $ALONE --member-ids=c=1234abcd       | --member-ids requires --cluster-id
         $ALONE --cluster-id=1 --member-ids=b=2d1b1a9e7e94b7cb | --member-ids "b=2d1b1a9e7e94b7cb": another member has this ID
         $ALONE --forward-paths=nothing       | --forward-paths "nothing": expected

@@ -251,8 +251,9 @@ class SecuritySettingsIT {
         assertThatThrownBy(() -> builder.dialTls(own)).hasMessageContaining("a plain listener cannot check one");
         assertThatThrownBy(() -> member().maxPostBytes(2 * MAX_MESSAGE_BYTES).build(raft))
                 .hasMessageContaining("above the message limit");
-        try (JettyRaftTransport limited =
-                builder.access(AccessLimits.OF_JVM.withConnections(16)).build(raft)) {
+        builder.access(AccessLimits.OF_JVM.withConnections(16));
+        assertThatThrownBy(() -> builder.build(raft)).hasMessageContaining("only the transport's own server");
+        try (JettyRaftTransport limited = builder.listen("127.0.0.1", 0).build(raft)) {
             assertThatThrownBy(() -> limited.mountOn(new ServletContextHandler("/")))
                     .hasMessageContaining("cannot be enforced in another server");
         }
