@@ -41,7 +41,7 @@ final class FileSource implements SnapshotSource {
 
         @Override
         public int read(long position, ByteBuffer target) throws IOException {
-            throw new IOException("the snapshot data cannot be read: " + cause, cause);
+            throw cause;
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.rafthttp.spi;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.IOException;
@@ -91,7 +92,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
             this.directory = directory.toRealPath();
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "cannot keep snapshots in " + directory.toAbsolutePath() + ": " + e.getMessage(), e);
+                    "cannot keep snapshots in " + directory.toAbsolutePath() + ": " + Failures.brief(e), e);
         }
     }
 

@@ -97,6 +97,13 @@ class BuilderTest {
                 error(
                         b -> b.serverVersion(new ServerVersion(2, 4, 0)),
                         "the server version is 2.4.0: expected at least 3.0.0"),
+                error(
+                        b -> b.peer(new MemberId(9), "http://user:se cret@a:1"),
+                        "peer URL \"http://xxxxx@a:1\" must not have a user"),
+                error(
+                        b -> b.forwardProxy(URI.create("user:secret@proxy:3128")),
+                        "forward proxy \"user:xxxxx@proxy:3128\" is not of the form"
+                                + " http://[user:password@]host:port: its scheme is not http"),
                 error(b -> b.maxMessageBytes(1023), "the message limit is 1023 bytes: expected 1024 to "),
                 error(b -> b.maxPostBytes(1L << 40), "the post limit is 1099511627776 bytes: expected 1024 to "),
                 error(b -> b.maxQueueBytes(0), "the queue limit is 0 bytes: expected 1024 to "),

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +66,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
         try {
             return outcome.get();
         } catch (ExecutionException e) {
-            throw new IOException(String.valueOf(e.getCause()), e.getCause());
+            throw new IOException(Errors.describe(e), e.getCause());
         }
     }
 

@@ -2,6 +2,7 @@ package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -38,7 +39,7 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
             }
             this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create the directory for uploads; set uploadDirectory: " + e, e);
+            throw new UncheckedIOException("cannot create the directory for uploads; set uploadDirectory: " + Errors.describe(e), e);
         }
     }
 

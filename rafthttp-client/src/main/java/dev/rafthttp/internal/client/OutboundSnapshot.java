@@ -13,6 +13,7 @@ import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotTransfer;
 import dev.rafthttp.internal.snapshot.SourceReader;
 import dev.rafthttp.internal.util.Buffers;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -199,7 +200,7 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         }
         Throwable cause = result.getFailure();
         return new PeerUnreachableException(
-                "the snapshot to peer " + peer + " at " + delivery.url() + " was not sent completely: " + cause, cause);
+                "the snapshot to peer " + peer + " at " + delivery.url() + " was not sent completely: " + Failures.brief(cause), cause);
     }
 
     private RaftTransportException refusalOf(Response response) {

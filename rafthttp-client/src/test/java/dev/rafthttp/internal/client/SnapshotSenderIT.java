@@ -178,7 +178,7 @@ class SnapshotSenderIT {
             manager.start();
 
             assertThat(failureOf(send(snapshot(1), snapshotData, 10)))
-                    .hasMessageEndingWith("cannot be sent: java.lang.OutOfMemoryError: of this test");
+                    .hasMessageEndingWith("cannot be sent: OutOfMemoryError: of this test");
 
             expectReported(SnapshotStatus.FAILURE);
         }
@@ -405,7 +405,7 @@ class SnapshotSenderIT {
                 Arguments.of(
                         TestSnapshotData.failing(0, new IllegalStateException("bug")),
                         -1,
-                        "reading the snapshot data failed: java.lang.IllegalStateException: bug"));
+                        "reading the snapshot data failed: IllegalStateException: bug"));
     }
 
     @ParameterizedTest

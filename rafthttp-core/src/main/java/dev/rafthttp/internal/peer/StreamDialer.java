@@ -12,6 +12,7 @@ import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Backoff;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -232,7 +233,7 @@ final class StreamDialer {
             } catch (RuntimeException | Error e) {
                 FatalErrors.report(e);
                 LOG.error("the {} stream to peer {} could not be dialled", type.label(), peer.id(), e);
-                refused(new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + e, e));
+                refused(new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + Failures.brief(e), e));
             }
         }
 
@@ -529,7 +530,7 @@ final class StreamDialer {
     void abandon(Throwable cause) {
         if (wanted && !byItself) {
             // The coupler is told the outcome of every dial.
-            peer.stats().dialAbandoned(type, new PeerUnreachableException("given up before it was dialled: " + cause));
+            peer.stats().dialAbandoned(type, new PeerUnreachableException("given up before it was dialled: " + Failures.brief(cause)));
         }
         wanted = false;
         if (current != null) {

@@ -424,7 +424,7 @@ final class InboundUpload {
                 directory.deleteUpTo(group, index);
             }
         } catch (IOException | RuntimeException e) {
-            LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());
+            LOG.warn("the files of uploads cannot be cleaned up: {}", Failures.brief(e));
         }
         if (outcome == Status.DONE) {
             receipt.taken(received);

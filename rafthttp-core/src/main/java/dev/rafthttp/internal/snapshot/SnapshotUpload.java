@@ -17,6 +17,7 @@ import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Status;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Backoff;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
@@ -195,7 +196,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             }
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
-            fail(error("cannot be sent: " + e, e));
+            fail(error("cannot be sent: " + Failures.brief(e), e));
         }
     }
 

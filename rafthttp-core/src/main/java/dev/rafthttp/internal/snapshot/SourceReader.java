@@ -1,9 +1,11 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.internal.util.Failures;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystemException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -42,7 +44,7 @@ public final class SourceReader {
         try {
             size = source.size();
         } catch (RuntimeException | Error e) {
-            sizeFailure = new IOException("the size of the snapshot data cannot be read: " + e, e);
+            sizeFailure = new IOException("the size of the snapshot data cannot be read: " + Failures.brief(e), e);
         }
     }
 
@@ -74,10 +76,11 @@ public final class SourceReader {
                     return;
                 }
             } catch (IOException e) {
-                failed.accept(e);
+                boolean hasReason = e.getMessage() != null && !(e instanceof FileSystemException);
+                failed.accept(hasReason ? e : new IOException(Failures.brief(e), e));
                 return;
             } catch (RuntimeException | Error e) {
-                failed.accept(new IOException("reading the snapshot data failed: " + e, e));
+                failed.accept(new IOException("reading the snapshot data failed: " + Failures.brief(e), e));
                 return;
             } finally {
                 current.complete(null);

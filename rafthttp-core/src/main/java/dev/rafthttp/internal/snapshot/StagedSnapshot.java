@@ -3,6 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.SnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
@@ -89,7 +90,7 @@ public final class StagedSnapshot {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
-            LOG.warn("cannot delete {}: {}", file, e.toString());
+            LOG.warn("cannot delete {}: {}", file, Failures.brief(e));
         }
     }
 }

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
 import dev.rafthttp.internal.snapshot.UploadResponse.Accepted;
 import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -125,7 +126,7 @@ public final class Uploads {
             responder.accept(new Refused(e.refusal(), String.valueOf(e.getMessage())));
             return;
         } catch (IOException | RuntimeException e) {
-            responder.accept(new Refused(Refusal.SNAPSHOT_NOT_SAVED, e.toString()));
+            responder.accept(new Refused(Refusal.SNAPSHOT_NOT_SAVED, Failures.brief(e)));
             return;
         }
         upload.handle(
@@ -225,7 +226,7 @@ public final class Uploads {
         try {
             directory.deleteExpired(environment.scheduler().now());
         } catch (IOException e) {
-            LOG.warn("the files of uploads cannot be cleaned up: {}", e.toString());
+            LOG.warn("the files of uploads cannot be cleaned up: {}", Failures.brief(e));
         }
     }
 

@@ -16,6 +16,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
@@ -332,7 +333,7 @@ public class PeerStats {
         }
         if (!closed && group == Envelope.NO_GROUP) {
             outage.lost();
-            LOG.debug("a post of {} to peer {} failed: {}", m.getType(), peer, cause.toString());
+            LOG.debug("a post of {} to peer {} failed: {}", m.getType(), peer, Failures.brief(cause));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.tls;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SafeFiles;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
@@ -68,7 +69,7 @@ final class TlsLoader {
         } catch (NoSuchFileException e) {
             error(file, path, "is not there");
         } catch (IOException e) {
-            error(file, path, "cannot be read: " + e);
+            error(file, path, "cannot be read: " + Failures.brief(e));
         } catch (InvalidPemException e) {
             error(file, path, e.problem());
         }

@@ -4,6 +4,10 @@ import dev.rafthttp.RaftTransportException;
 import java.io.EOFException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedChannelException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -34,6 +38,9 @@ public final class Failures {
         }
         String fallback = null;
         for (Throwable each = failure; each != null; each = each.getCause()) {
+            if (each instanceof FileSystemException file) {
+                return LogText.oneLine(file.getMessage() + (file.getReason() == null ? ": " + reason(file) : ""));
+            }
             if (hasReadableMessage(each)) {
                 String message = LogText.oneLine(String.valueOf(each.getMessage()));
                 return each instanceof RaftTransportException
@@ -52,6 +59,19 @@ public final class Failures {
         }
         StackTraceElement[] stack = failure.getStackTrace();
         return "unexpected " + failure.getClass().getSimpleName() + (stack.length == 0 ? "" : " at " + stack[0]);
+    }
+
+    /** The message of the most common ones is only the path. */
+    private static String reason(FileSystemException failure) {
+        if (failure instanceof NoSuchFileException) {
+            return "no such file or directory";
+        }
+        if (failure instanceof FileAlreadyExistsException) {
+            return "file exists";
+        }
+        return failure instanceof AccessDeniedException
+                ? "permission denied"
+                : failure.getClass().getSimpleName();
     }
 
     private static boolean hasReadableMessage(Throwable failure) {

@@ -23,11 +23,11 @@ public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
         Optional<String> userInfo = at < 0 ? Optional.empty() : Optional.of(authority.substring(0, at));
         URI address = userInfo.map(given -> URI.create(url.toString().replace("//" + given + "@", "//")))
                 .orElse(url);
-        if (address.toString().contains("@")) {
-            throw invalid(url, "percent-encode '/', '?' and '#' in its user and password");
-        }
         if (!"http".equalsIgnoreCase(url.getScheme())) {
             throw invalid(url, "its scheme is not http");
+        }
+        if (address.toString().contains("@")) {
+            throw invalid(url, "percent-encode '/', '?' and '#' in its user and password");
         }
         PeerUrls.reasonAgainst(address).ifPresent(reason -> {
             throw invalid(url, reason);

@@ -8,6 +8,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.channels.AsynchronousCloseException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
@@ -27,6 +30,9 @@ class FailuresTest {
                         new TimeoutException("Idle timeout expired: 4001/4000 ms"),
                         "TimeoutException: Idle timeout expired: 4000 ms"),
                 arguments(new UnknownHostException("b: not\nknown"), "UnknownHostException: b: not known"),
+                arguments(new NoSuchFileException("/a"), "/a: no such file or directory"),
+                arguments(new AccessDeniedException("/a"), "/a: permission denied"),
+                arguments(new FileSystemException("/a", null, "Read-only file system"), "/a: Read-only file system"),
                 arguments(new PeerUnreachableException("peer b is paused"), "peer b is paused"));
     }
 

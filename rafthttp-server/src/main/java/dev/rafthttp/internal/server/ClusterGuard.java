@@ -420,7 +420,7 @@ final class ClusterGuard {
             checkCertificate(id, urls, request);
             registry.introduced(id, urls);
         } catch (IllegalArgumentException e) {
-            LOG.debug("member {} introduces itself with URLs {}: {}", id, quoted(header), e.getMessage());
+            LOG.debug("member {} introduces itself with invalid URLs {}", id, quoted(PeerUrls.redact(header)));
         }
     }
 

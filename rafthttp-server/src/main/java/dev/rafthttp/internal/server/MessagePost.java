@@ -131,7 +131,7 @@ final class MessagePost implements ContentReader.Sink {
         } catch (RefusedException e) {
             refuse(e);
         } catch (RuntimeException | Error e) {
-            refuse(new RefusedException(Refusal.POST_NOT_PROCESSED, "an error: " + e, e));
+            refuse(new RefusedException(Refusal.POST_NOT_PROCESSED, "an error: " + Failures.brief(e), e));
         }
     }
 
@@ -214,7 +214,7 @@ final class MessagePost implements ContentReader.Sink {
                 ? new RefusedException(Refusal.POST_CLOSING, "Raft is closing: " + cause.getMessage(), cause)
                 : new RefusedException(
                         Refusal.POST_NOT_PROCESSED,
-                        "Raft failed to take its " + message.getType() + ": " + cause,
+                        "Raft failed to take its " + message.getType() + ": " + Failures.brief(cause),
                         cause);
     }
 }

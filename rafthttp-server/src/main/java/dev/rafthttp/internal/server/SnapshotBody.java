@@ -7,6 +7,7 @@ import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotMessages;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
 import java.io.EOFException;
 import java.io.IOException;
@@ -53,7 +54,7 @@ final class SnapshotBody extends InputStream {
         } catch (FrameTooLargeException e) {
             throw noMessage(e.getMessage(), "rafthttp: error limit exceeded", new IOException(e));
         } catch (IOException e) {
-            throw noMessage("its message cannot be read: " + e, String.valueOf(e.getMessage()), e);
+            throw noMessage("its message cannot be read: " + Failures.brief(e), String.valueOf(e.getMessage()), e);
         }
     }
 

@@ -201,7 +201,7 @@ final class SnapshotServlet extends HttpServlet {
     private static RefusedException notSaved(Throwable cause) {
         return new RefusedException(
                 Refusal.SNAPSHOT_NOT_SAVED,
-                "its data was not stored: " + cause,
+                "its data was not stored: " + Failures.brief(cause),
                 String.valueOf(cause.getMessage()),
                 cause);
     }
@@ -222,7 +222,7 @@ final class SnapshotServlet extends HttpServlet {
     private static RefusedException notProcessed(Throwable cause) {
         return new RefusedException(
                 Refusal.SNAPSHOT_NOT_PROCESSED,
-                "its snapshot was not taken: " + cause,
+                "its snapshot was not taken: " + Failures.brief(cause),
                 String.valueOf(cause.getMessage()),
                 cause);
     }

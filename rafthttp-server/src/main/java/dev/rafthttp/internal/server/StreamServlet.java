@@ -11,6 +11,7 @@ import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import jakarta.servlet.AsyncContext;
@@ -117,7 +118,7 @@ final class StreamServlet extends HttpServlet {
         } catch (RuntimeException | Error e) {
             LOG.error(
                     "the {} stream of peer {} is refused, because the coupler failed", spec.type.label(), peer.id(), e);
-            request.refuse(new PeerUnreachableException("the stream could not be coupled: " + e, e));
+            request.refuse(new PeerUnreachableException("the stream could not be coupled: " + Failures.brief(e), e));
         }
     }
 

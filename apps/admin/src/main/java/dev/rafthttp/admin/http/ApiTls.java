@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.support.Errors;
 import dev.rafthttp.support.RateLimitedLogger;
 import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.tls.PeerTls;
@@ -49,7 +50,7 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
 
     @Override
     public void handshakeFailed(Event event, Throwable failure) {
-        log.warn("a TLS handshake with a client of the API failed: {}", failure.getMessage());
+        log.warn("a TLS handshake with a client of the API failed: {}", Errors.describe(failure));
     }
 
     @Override

@@ -81,7 +81,7 @@ public final class JsonBody implements RequestBody.Sink {
             throw new IllegalArgumentException("the body is " + e.getMessage() + ": expected " + expected, e);
         }
         if (!element.isJsonObject()) {
-            throw new IllegalArgumentException("expected " + expected + ", not " + element);
+            throw new IllegalArgumentException("the body is not an object: expected " + expected);
         }
         return element.getAsJsonObject();
     }

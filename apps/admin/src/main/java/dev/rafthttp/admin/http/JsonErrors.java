@@ -15,7 +15,12 @@ public final class JsonErrors implements Request.Handler {
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);
             return true;
         }
-        Json.error(response, callback, status, status + " " + HttpStatus.getMessage(status));
+        boolean isFromPeer = status == HttpStatus.NOT_FOUND_404
+                && String.valueOf(request.getHttpURI().getPath()).matches("/raft(/.*)?");
+        String error = isFromPeer
+                ? "this port is the HTTP API (--listen-node); Raft peers need the member's peer URL"
+                : status + " " + HttpStatus.getMessage(status);
+        Json.error(response, callback, status, error);
         return true;
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.admin.json;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import dev.rafthttp.PeerUrls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -90,7 +91,7 @@ public final class JsonFields {
     /** An object within this one, whose errors are collected here, under its path. */
     public Optional<JsonFields> nested(String path, JsonElement value) {
         if (!value.isJsonObject()) {
-            errors.add(prefix + path + " " + value + ": expected an object");
+            errors.add(prefix + path + " " + shown(value) + ": expected an object");
             return Optional.empty();
         }
         return Optional.of(new JsonFields(value.getAsJsonObject(), prefix + path + ".", errors));
@@ -103,14 +104,20 @@ public final class JsonFields {
         } catch (IllegalArgumentException e) {
             boolean hasReason = e.getMessage() != null && !(e instanceof NumberFormatException);
             String reason = hasReason ? "; " + e.getMessage() : "";
-            errors.add(prefix + name + " " + value + ": expected " + expected + reason);
+            errors.add(prefix + name + " " + shown(value) + ": expected " + expected + reason);
             return Optional.empty();
         }
     }
 
     /** Adds an error with the field's value. */
     public void reject(String name, String expected) {
-        errors.add(prefix + name + " " + (json.has(name) ? json.get(name) : "is missing") + ": expected " + expected);
+        String value = json.has(name) ? shown(json.get(name)) : "is missing";
+        errors.add(prefix + name + " " + value + ": expected " + expected);
+    }
+
+    /** Errors are also logged, so they leave out the password of a URL. */
+    private static String shown(JsonElement value) {
+        return PeerUrls.redact(value.toString());
     }
 
     public boolean has(String name) {

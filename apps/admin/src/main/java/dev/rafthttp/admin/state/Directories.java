@@ -1,6 +1,7 @@
 package dev.rafthttp.admin.state;
 
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -69,7 +70,7 @@ public final class Directories implements AutoCloseable {
                     e);
         } catch (IOException e) {
             throw new CannotRunException(
-                    option + " \"" + folder + "\": expected a directory that can be made and written, but " + e, e);
+                    option + " \"" + folder + "\": expected a directory that can be made and written, but " + Errors.describe(e), e);
         }
     }
 

@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.StrictJson;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -60,7 +61,7 @@ public final class JsonFile {
                 | UnsupportedOperationException
                 | ClassCastException
                 | NullPointerException e) {
-            throw new StateFileException(file, "cannot be read: " + e + "; repair it, or move it away", e);
+            throw new StateFileException(file, "cannot be read: " + Errors.describe(e) + "; repair it, or move it away", e);
         }
     }
 
@@ -99,7 +100,7 @@ public final class JsonFile {
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
             DirectoryLock.sync(directory);
         } catch (IOException e) {
-            throw new StateFileException(file, "cannot be written: " + e, e);
+            throw new StateFileException(file, "cannot be written: " + Errors.describe(e), e);
         }
     }
 }

@@ -18,7 +18,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of requests when the server closes. */
+/** Requests that no handler takes, and what becomes of others when the server closes. */
 class ApiServerTest {
     private static final int BODY_BYTES = 16 << 20;
 
@@ -65,6 +65,20 @@ class ApiServerTest {
                     .startsWith("HTTP/1.1 503 ")
                     .contains("\"error\": \"closing\"");
             closed.get(60, TimeUnit.SECONDS);
+        }
+    }
+
+    @Test
+    void shouldNameTheCauseWhenAPeerDialsTheApi() throws Exception {
+        try (ApiServer server = new ApiServer(url, new Handler.Sequence(), Duration.ofMillis(100))) {
+            server.start();
+            try (Socket peer = new Socket(url.getHost(), url.getPort())) {
+                peer.getOutputStream().write(ascii("POST /raft/stream/message HTTP/1.0\r\nHost: localhost\r\n\r\n"));
+
+                assertThat(new String(peer.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                        .startsWith("HTTP/1.1 404 ")
+                        .contains("this port is the HTTP API");
+            }
         }
     }
 

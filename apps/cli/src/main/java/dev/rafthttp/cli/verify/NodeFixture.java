@@ -4,6 +4,7 @@ import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ final class NodeFixture implements AutoCloseable {
         try {
             folder = Files.createTempDirectory("rafthttp-verify-node");
         } catch (IOException e) {
-            throw new CannotRunException("there is no directory for the sidecar: " + e, e);
+            throw new CannotRunException("there is no directory for the sidecar: " + Errors.describe(e), e);
         }
         cluster = new SimulatedCluster(options.withStorage(Storage.in(folder.resolve("peers"))));
         sidecar = next();

@@ -7,6 +7,7 @@ import dev.rafthttp.sidecarclient.protocol.LocalConnector;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.support.Errors;
 import dev.rafthttp.support.RateLimitedLogger;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -53,6 +54,9 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
     private final URI url;
+    /** Without the query, which may hold a secret. */
+    private final String shownUrl;
+
     private final NodeInbox inbox;
     private final long timeoutMillis;
     private final Optional<TokenFile> token;
@@ -80,6 +84,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
     CallbackPoster(
             URI url, Optional<TokenFile> token, Optional<TrustedCa> trusted, NodeInbox inbox, long timeoutMillis) {
         this.url = url;
+        this.shownUrl = url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
         this.inbox = inbox;
         this.timeoutMillis = timeoutMillis;
         this.token = token;
@@ -111,7 +116,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
 
     @Override
     public String expected() {
-        return "2xx for the posts to " + url;
+        return "2xx for the posts to " + shownUrl;
     }
 
     @Override
@@ -125,7 +130,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
                 response,
                 callback,
                 HttpStatus.CONFLICT_409,
-                "messages are posted to " + url + ", because of --callback-url, and cannot be read here");
+                "messages are posted to " + shownUrl + ", because of --callback-url, and cannot be read here");
     }
 
     @Override
@@ -177,7 +182,7 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
         attached = HttpStatus.isSuccess(status);
         if (attached) {
             if (warned) {
-                LOG.info("the node accepts posts at {} again", url);
+                LOG.info("the node accepts posts at {} again", shownUrl);
                 warned = false;
             }
             postNext();
@@ -193,10 +198,9 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
         }
         if (!warned) {
             warned = warnings.warn(
-                    "a post of {} messages to the node at {} failed: {}; further messages wait until it accepts a post",
-                    messages,
-                    url,
-                    status == 0 ? String.valueOf(result.getFailure()) : "status " + status);
+                    "the node does not accept posts at {}: {}; messages wait until it does",
+                    shownUrl,
+                    status == 0 ? Errors.describe(result.getFailure()) : "status " + status);
         }
         http.getScheduler().schedule(this::probe, PROBE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }

@@ -4,6 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.ConnectionWatch;
 import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.support.Errors;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -257,7 +258,7 @@ final class NodeReader implements Callback {
             // The guard of all requests has logged an Error, with its trace.
             LOG.atWarn()
                     .setCause(cause instanceof Error ? null : cause)
-                    .log("reader at {} cannot be served: {}", address, cause.toString());
+                    .log("reader at {} cannot be served: {}", address, Errors.describe(cause));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -58,7 +59,7 @@ final class BodySource implements SnapshotSource {
             next = current();
         }
         if (next != null && Content.Chunk.isFailure(next)) {
-            throw new IOException("the request with its data failed: " + next.getFailure(), next.getFailure());
+            throw new IOException("the request with its data failed: " + Errors.describe(next.getFailure()), next.getFailure());
         }
         return count == 0 && next != null ? -1 : count;
     }

@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Stored;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,7 +172,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("old snapshot data cannot be deleted: {}", e.toString());
+            LOG.warn("old snapshot data cannot be deleted: {}", Errors.describe(e));
         }
     }
 

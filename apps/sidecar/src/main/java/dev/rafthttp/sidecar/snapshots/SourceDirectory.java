@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.http.RejectedRequestException;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ public final class SourceDirectory {
         try {
             return SnapshotSource.of(FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS));
         } catch (IOException e) {
-            throw new IllegalArgumentException("file \"" + name + "\": expected one that can be read, but " + e, e);
+            throw new IllegalArgumentException("file \"" + name + "\": expected one that can be read, but " + Errors.describe(e), e);
         }
     }
 }

@@ -8,6 +8,8 @@ import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -92,6 +94,21 @@ class CallbackPosterTest {
 
             await().atMost(LIMIT).until(() -> posts.get() >= 2);
             assertThat(poster.isAttached()).isFalse();
+        }
+    }
+
+    @Test
+    void shouldLogTheCauseButNotTheQueryWhenTheNodeIsDown() {
+        URI node = FreeUrls.next().resolve("/take");
+        try (LogLines log = LogLines.of(CallbackPoster.class);
+                CallbackPoster poster = new CallbackPoster(
+                        URI.create(node + "?token=secret"), Optional.empty(), Optional.empty(), inbox)) {
+            poster.start();
+
+            await().atMost(LIMIT).until(() -> !log.warnings().isEmpty());
+            assertThat(log.warnings().get(0))
+                    .startsWith("the node does not accept posts at " + node + ": ConnectException: Connection refused;");
+            assertThat(poster.expected()).doesNotContain("secret");
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecarclient.protocol;
 
 import dev.rafthttp.UrlHost;
+import dev.rafthttp.support.Errors;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -120,7 +121,7 @@ public final class SidecarHttp implements AutoCloseable {
         try {
             return request.timeout(RESPONSE_SECONDS, TimeUnit.SECONDS).send();
         } catch (ExecutionException e) {
-            throw new IOException(String.valueOf(e.getCause()), e);
+            throw new IOException(Errors.describe(e), e);
         } catch (TimeoutException e) {
             throw noResponse(e);
         }
@@ -172,7 +173,7 @@ public final class SidecarHttp implements AutoCloseable {
                 throw refused(headers.getStatus(), new String(refusal, StandardCharsets.UTF_8));
             }
         } catch (ExecutionException e) {
-            throw new IOException(String.valueOf(e.getCause()), e);
+            throw new IOException(Errors.describe(e), e);
         } catch (TimeoutException e) {
             throw noResponse(e);
         }

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecarclient.protocol;
 
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -45,7 +46,7 @@ public final class TokenFile implements Supplier<String> {
             last = tokenIn(path);
             lastProblem = "";
         } catch (IOException e) {
-            warnOnce(e.toString());
+            warnOnce(Errors.describe(e));
         }
         return last;
     }

@@ -5,6 +5,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.store.proto.DiskOwner;
+import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,7 +106,7 @@ final class SqliteFile implements AutoCloseable {
             }
         } catch (IOException | SQLException failure) {
             throw new FatalException(
-                    path + " cannot be used as this member's disk, or another process uses it: " + failure, failure);
+                    path + " cannot be used as this member's disk, or another process uses it: " + Errors.describe(failure), failure);
         }
     }
 
@@ -153,7 +154,7 @@ final class SqliteFile implements AutoCloseable {
                         + " in cluster " + cluster);
             }
         } catch (SQLException | InvalidProtocolBufferException failure) {
-            throw new FatalException(path + " cannot be used as this member's disk: " + failure, failure);
+            throw new FatalException(path + " cannot be used as this member's disk: " + Errors.describe(failure), failure);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
 import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.util.Failures;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -161,7 +162,7 @@ public final class PeerAddresses implements SocketAddressResolver {
                 waiting.clear();
             }
             if (failure != null && !last.isEmpty()) {
-                LOG.debug("the last addresses of {} are used, {}: {}", host, last, failure.toString());
+                LOG.debug("the last addresses of {} are used, {}: {}", host, last, Failures.brief(failure));
             }
             for (Waiting dial : told) {
                 dial.timer.cancel();
