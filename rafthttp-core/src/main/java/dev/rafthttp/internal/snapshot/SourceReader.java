@@ -77,7 +77,8 @@ public final class SourceReader {
                 }
             } catch (IOException e) {
                 boolean hasReason = e.getMessage() != null && !(e instanceof FileSystemException);
-                failed.accept(hasReason ? e : new IOException(Failures.brief(e), e));
+                failed.accept(
+                        hasReason ? e : new IOException("the snapshot data cannot be read: " + Failures.brief(e), e));
                 return;
             } catch (RuntimeException | Error e) {
                 failed.accept(new IOException("reading the snapshot data failed: " + Failures.brief(e), e));
