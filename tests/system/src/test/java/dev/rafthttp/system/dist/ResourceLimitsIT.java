@@ -69,7 +69,8 @@ class ResourceLimitsIT {
     static void install() throws IOException {
         home = Distribution.unpack(directory);
         Distribution.createCache(home);
-        Object manifest = new Yaml().load(Files.readString(Checkout.resolve("deploy/kubernetes/base/statefulset.yaml")));
+        Object manifest =
+                new Yaml().load(Files.readString(Checkout.resolve("deploy/kubernetes/base/statefulset.yaml")));
         container = at(new Gson().toJsonTree(manifest), "spec.template.spec.initContainers")
                 .getAsJsonArray()
                 .get(0)

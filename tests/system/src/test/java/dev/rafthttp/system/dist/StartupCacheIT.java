@@ -127,11 +127,12 @@ class StartupCacheIT {
 
     /** Runs a sidecar until it is healthy. Returns its output, and the JVM's line about the source of its class. */
     private static String start(String options) throws IOException {
+        URI peer = FreeUrls.next();
         URI api = FreeUrls.next();
         Path loaded = Files.createTempFile(directory, "loaded", "");
         Command command = Distribution.rafthttp(
                         home,
-                        List.of("sidecar", "--name=a", "--initial-cluster=a=" + FreeUrls.next(), "--listen-node=" + api))
+                        List.of("sidecar", "--name=a", "--initial-cluster=a=" + peer, "--listen-node=" + api))
                 .env("JAVA_OPTS", options + " -Xlog:class+load:file=" + loaded + "::filecount=0");
         try (ChildProcess sidecar = command.start(Files.createTempFile(directory, "log", ""))) {
             sidecar.awaitHealthy(api);
