@@ -9,7 +9,6 @@ import dev.rafthttp.bench.compare.Runner;
 import dev.rafthttp.bench.compare.Scenario;
 import dev.rafthttp.bench.compare.SlowLink;
 import dev.rafthttp.bench.link.Carrier;
-import dev.rafthttp.bench.link.SidecarProcess;
 import dev.rafthttp.bench.measure.Metric;
 import dev.rafthttp.bench.report.Chart;
 import dev.rafthttp.bench.report.Chart.Bar;
@@ -118,8 +117,7 @@ final class Report implements Callable<Integer> {
     }
 
     private void measureMicroRaft(PrintWriter progress) throws IOException, InterruptedException {
-        WriteTable table = new WriteRuns(
-                        List.of(WRITERS), 128, 0, quick ? 0 : 15, quick ? 1 : 3, rounds, SidecarProcess.LAUNCHER)
+        WriteTable table = new WriteRuns(List.of(WRITERS), 128, 0, quick ? 0 : 15, quick ? 1 : 3, rounds, null)
                 .measure(List.of(StoreKind.MICRORAFT, StoreKind.MICRORAFT_GRPC), LogLocation.DISK, progress);
         String phase = WriteRuns.phase(WRITERS);
         add(

@@ -72,7 +72,7 @@ final class Writes implements Callable<Integer> {
     @Option(
             names = "--launcher",
             paramLabel = "FILE",
-            description = "bin/rafthttp of the distribution to measure (default: that of this checkout)")
+            description = "bin/rafthttp of the distribution to measure (default: this checkout's, with a new cache)")
     private @Nullable Path launcher;
 
     @Option(
@@ -91,10 +91,10 @@ final class Writes implements Callable<Integer> {
         Arguments.atLeast(spec.commandLine(), "--warm-up", warmUpSeconds, 0);
         Arguments.atLeast(spec.commandLine(), "--seconds", seconds, 1);
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
-        if (launcher == null && kinds.contains(StoreKind.GO_SIDECAR)) {
-            SidecarProcess.build();
+        Path sidecar = launcher != null ? launcher.toAbsolutePath() : null;
+        if (sidecar == null && kinds.contains(StoreKind.GO_SIDECAR)) {
+            sidecar = SidecarProcess.install();
         }
-        Path sidecar = launcher == null ? SidecarProcess.LAUNCHER : launcher.toAbsolutePath();
         WriteRuns runs = new WriteRuns(writers, size, firstSeconds, warmUpSeconds, seconds, rounds, sidecar);
         StringBuilder text = new StringBuilder(caption());
         for (LogLocation log : logs) {

@@ -3,7 +3,7 @@ package dev.rafthttp.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.bench.link.Carrier;
-import dev.rafthttp.bench.link.SidecarProcess;
+import dev.rafthttp.testkit.Checkout;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -128,7 +128,7 @@ class CommandsIT {
         int status = run(
                 "writes",
                 "--stores=go-etcd,go-haproxy,go-sidecar,go-post",
-                "--launcher=" + SidecarProcess.LAUNCHER,
+                "--launcher=" + Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp"),
                 "--log=disk",
                 "--writers=1,4",
                 "--first=1",

@@ -19,9 +19,8 @@ import java.util.regex.Pattern;
 
 /** A {@code bin/rafthttp sidecar} of this checkout, and the URL of its HTTP API. */
 public final class SidecarProcess implements AutoCloseable {
-    /** The launcher that ships, with the JVM options of a deployment. It exists after {@link #build}. */
-    public static final Path LAUNCHER = Checkout.resolve("apps/dist/target/rafthttp/bin/rafthttp");
-
+    private static final Path CHECKOUT_LAUNCHER = Checkout.resolve("bin/rafthttp");
+    private static final Duration BUILD_LIMIT = Duration.ofMinutes(20);
     private static final Duration START_LIMIT = Duration.ofMinutes(2);
     private static final Pattern ATTACHED_LANES = Pattern.compile("\"(?:msgapp|message)\": \\{\\s*\"attached\": true");
     private static final int LANES = 2;
@@ -35,7 +34,9 @@ public final class SidecarProcess implements AutoCloseable {
 
     /** Starts the sidecar of one member, as {@link #command} describes it. */
     SidecarProcess(int index, List<URI> peers) {
-        process = command(LAUNCHER, index, peers, node).in(directory.path()).startInherited();
+        process = command(CHECKOUT_LAUNCHER, index, peers, node)
+                .in(directory.path())
+                .startInherited();
     }
 
     /**
@@ -95,8 +96,17 @@ public final class SidecarProcess implements AutoCloseable {
 
     /** Builds the distribution if it is older than its sources, so that no measurement includes that. */
     public static void build() {
-        Command.of(Checkout.resolve("bin/rafthttp"), "sidecar", "--help")
-                .timeout(Duration.ofMinutes(20))
+        Command.of(CHECKOUT_LAUNCHER, "sidecar", "--help").timeout(BUILD_LIMIT).check();
+    }
+
+    /** Installs this checkout's distribution as a deployment does, with a start-up cache, and returns its launcher. */
+    public static Path install() {
+        build();
+        Path home = Checkout.resolve("tests/bench/target/rafthttp");
+        Command.of("rm", "-rf", home).check();
+        Command.of("cp", "-R", Checkout.resolve("apps/dist/target/rafthttp"), home)
                 .check();
+        Command.of(home.resolve("bin/create-cache")).timeout(BUILD_LIMIT).check();
+        return home.resolve("bin/rafthttp");
     }
 }

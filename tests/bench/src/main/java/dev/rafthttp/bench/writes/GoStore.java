@@ -20,12 +20,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Three processes of {@code examples/go-raft}, and the proxy beside each if the transport has one. */
 final class GoStore implements Store {
@@ -57,14 +59,14 @@ final class GoStore implements Store {
     private final Sample startup;
 
     /** Starts all processes at once, as a pod does, and returns when the store has a leader. */
-    GoStore(StoreKind kind, LogLocation log, int size, Path launcher) throws IOException {
+    GoStore(StoreKind kind, LogLocation log, int size, @Nullable Path launcher) throws IOException {
         this.size = size;
         program = build(kind);
         directory = TemporaryDirectory.in(log.directory());
         try {
             long start = System.nanoTime();
             switch (kind) {
-                case GO_SIDECAR -> startWithSidecars(launcher);
+                case GO_SIDECAR -> startWithSidecars(Objects.requireNonNull(launcher));
                 case GO_HAPROXY -> startWithHaproxy();
                 default -> {
                     for (int i = 0; i < MEMBERS; i++) {

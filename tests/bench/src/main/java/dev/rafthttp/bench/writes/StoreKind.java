@@ -5,6 +5,7 @@ import dev.rafthttp.bench.library.MicroRaftOverRafthttp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** The stores that can be compared: {@code examples/go-raft} and MicroRaft, each with several transports. */
 public enum StoreKind {
@@ -39,9 +40,9 @@ public enum StoreKind {
      * Starts the store, and returns when it has a leader.
      *
      * @param size bytes of each value that is written
-     * @param launcher starts the sidecars
+     * @param launcher starts the sidecars; null if it has none
      */
-    Store open(LogLocation log, int size, Path launcher) throws IOException {
+    Store open(LogLocation log, int size, @Nullable Path launcher) throws IOException {
         return switch (this) {
             case GO_ETCD, GO_HAPROXY, GO_SIDECAR, GO_POST -> new GoStore(this, log, size, launcher);
             case MICRORAFT -> new LibraryStore(MicroRaftOverRafthttp.class, log, size);

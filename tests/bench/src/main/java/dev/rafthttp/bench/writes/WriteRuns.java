@@ -15,6 +15,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures several stores in turn. In each round, each store is started anew and has the machine to itself.
@@ -24,10 +25,16 @@ import java.util.List;
  * @param firstSeconds the measurement that begins as soon as there is a leader; 0 for none
  * @param warmUpSeconds further writing with the most clients, for the JIT compiler
  * @param seconds each measurement after that
- * @param launcher starts the sidecars
+ * @param launcher starts the sidecars; null if no store has any
  */
 public record WriteRuns(
-        List<Integer> writers, int size, int firstSeconds, int warmUpSeconds, int seconds, int rounds, Path launcher) {
+        List<Integer> writers,
+        int size,
+        int firstSeconds,
+        int warmUpSeconds,
+        int seconds,
+        int rounds,
+        @Nullable Path launcher) {
 
     /** Fewer clients take other paths through the code, but most of it is compiled by then. */
     private static final int LATER_WARM_UP_DIVISOR = 5;
