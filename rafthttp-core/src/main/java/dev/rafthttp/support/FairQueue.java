@@ -67,7 +67,10 @@ public final class FairQueue {
     private final Tier urgent = new Tier(1);
     private final Tier data = new Tier(1);
     private final Tier congested = new Tier(8);
-    private final Tier[] tiers = {urgent, data, congested};
+    /** Flows whose messages are dropped further on. Below the others, so that those can recover from a loss here. */
+    private final Tier stalled = new Tier(64);
+
+    private final Tier[] tiers = {urgent, data, congested, stalled};
 
     /** The virtual time among the tiers. */
     private long turn;
@@ -99,6 +102,7 @@ public final class FairQueue {
         private boolean isListed;
         private long busySinceNanos;
         private boolean isCongested;
+        private boolean isStalled;
         private double losses;
         private long lastLossNanos;
 
@@ -179,6 +183,7 @@ public final class FairQueue {
         long size = sizeOf(envelope);
         if (flow.isCongested && flow.lossesAt(clock.getAsLong()) < CONGESTED_LOSSES) {
             flow.isCongested = false;
+            flow.isStalled = false;
         }
         if (!hasSpace(flow, size)) {
             flow.lost(clock.getAsLong());
@@ -209,6 +214,7 @@ public final class FairQueue {
     public void markCongested(MemberId peer, long group, Lane lane) {
         Flow flow = flows.get(new Key(peer.value(), group, lane == Lane.MSGAPP));
         if (flow != null) {
+            flow.isStalled = true;
             flow.lost(clock.getAsLong());
         }
     }
@@ -241,7 +247,7 @@ public final class FairQueue {
     /** Flows that have been emptied, held or found congested leave their tier only when they reach its head. */
     private boolean hasReadyFlow(Tier tier) {
         for (Flow first = tier.flows.peek(); first != null; first = tier.flows.peek()) {
-            if (first.isReady() && (!first.isCongested || tier.equals(congested))) {
+            if (first.isReady() && tier.cost >= tierOf(first).cost) {
                 return true;
             }
             tier.flows.remove().isScheduled = false;
@@ -364,11 +370,18 @@ public final class FairQueue {
         }
     }
 
+    private Tier tierOf(Flow flow) {
+        if (flow.isCongested) {
+            return flow.isStalled ? stalled : congested;
+        }
+        return flow.isData ? data : urgent;
+    }
+
     private void schedule(Flow flow) {
         if (flow.isScheduled || !flow.isReady()) {
             return;
         }
-        Tier tier = flow.isCongested ? congested : flow.isData ? data : urgent;
+        Tier tier = tierOf(flow);
         // Neither a tier nor a flow saves up turns while it is idle.
         tier.turn = Math.max(tier.turn, turn);
         flow.turn = tier.equals(flow.tier) ? Math.max(flow.turn, tier.flowTurn) : tier.flowTurn;

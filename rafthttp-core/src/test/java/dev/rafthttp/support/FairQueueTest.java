@@ -234,6 +234,15 @@ class FairQueueTest {
     }
 
     @Test
+    void shouldLetAGroupCatchUpAfterALossWhenOthersAreStalled() {
+        LongStream.range(0, 400).forEach(i -> offer(1 + i % 100, 10_000));
+        LongStream.rangeClosed(1, 100).forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+        int accepted = flood(HEALTHY, MIB);
+
+        assertThat(poll((accepted + 1L) * MIB).get(HEALTHY) / MIB).isEqualTo(accepted);
+    }
+
+    @Test
     void shouldNeverDropAMessageThatWasAdded() {
         LongStream.range(0, 20).forEach(i -> queue.add(envelope(Envelope.NO_GROUP, MessageType.MsgApp, MIB)));
 
