@@ -118,8 +118,7 @@ class MemberProxiesTest {
                     .contains(
                             "thread pool",
                             "timer",
-                            "frontend selector 0 of the proxy of member a",
-                            "frontend selector 1 of the proxy of member a"));
+                            "frontend loop of the proxy of member a"));
         }
     }
 }
