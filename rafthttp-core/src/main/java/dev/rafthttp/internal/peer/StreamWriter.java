@@ -138,11 +138,13 @@ final class StreamWriter {
         if (queue.messages() == 0) {
             return;
         }
-        if (EventLoopThread.isCurrent()) {
+        if (!flusher.isIdle()) {
+            flusher.signalLater();
+        } else if (EventLoopThread.isCurrent()) {
             if (!isFlushDeferred.get() && !isFlushDeferred.getAndSet(true)) {
                 EventLoopThread.defer(deferredFlush);
             }
-        } else if (flusher.isIdle() && (!isAttached() || isForSender(clock.nanoTime()))) {
+        } else if (!isAttached() || isForSender(clock.nanoTime())) {
             flusher.signal();
         } else {
             flusher.signalLater();
