@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -145,6 +146,41 @@ abstract class RaftStoreChecks {
         }
     }
 
+    @Test
+    void shouldNeitherElectNorFailAWriteWhenTheSidecarOfAFollowerRestarts() throws Exception {
+        for (String id : List.of("1", "2", "3")) {
+            members.add(new RaftMember(id, folder));
+        }
+        for (RaftMember member : members) {
+            member.startSidecar();
+            member.startNode(program, urls());
+        }
+        members.forEach(member -> member.get("PUT", "/kv/started", ""));
+        RaftMember follower = follower();
+        RaftMember leader = leader();
+        long term = leader.status().get("term").getAsLong();
+
+        Writers writers = new Writers(Collections.nCopies(8, leader));
+        try (writers) {
+            writers.awaitProgress();
+            follower.killSidecar();
+            writers.awaitProgress();
+            follower.startSidecar();
+            long applied = leader.applied();
+            await("the log of " + follower).atMost(RaftMember.PATIENCE).until(() -> follower.applied() >= applied);
+            writers.awaitProgress();
+        }
+
+        System.out.println("restart of a follower's sidecar beside " + program.getFileName() + ": " + writers);
+        assertThat(writers.failed()).isZero();
+        assertThat(members).allMatch(member -> member.status().get("term").getAsLong() == term);
+    }
+
+    private RaftMember leader() {
+        String id = members.get(0).leader();
+        return members.stream().filter(each -> each.id().equals(id)).findFirst().orElseThrow();
+    }
+
     private void catchUpBySnapshot() throws IOException {
         RaftMember away = follower();
         RaftMember other = other(away);
@@ -163,11 +199,7 @@ abstract class RaftStoreChecks {
     }
 
     private void replaceTheLeadersSidecar() throws IOException {
-        String id = members.get(0).leader();
-        RaftMember leader = members.stream()
-                .filter(each -> each.id().equals(id))
-                .findFirst()
-                .orElseThrow();
+        RaftMember leader = leader();
         leader.killSidecar();
         other(leader).get("PUT", "/kv/without", "the old leader");
 

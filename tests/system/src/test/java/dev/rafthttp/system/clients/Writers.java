@@ -16,6 +16,7 @@ final class Writers implements AutoCloseable {
 
     private final ScheduledExecutorService threads;
     private final AtomicLong keys = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
 
     // Guarded by this.
     private final List<String> acknowledged = new ArrayList<>();
@@ -34,9 +35,12 @@ final class Writers implements AutoCloseable {
         try {
             if (member.ask("PUT", "/kv/" + key, "value").statusCode() == 200) {
                 acknowledge(key);
+            } else {
+                failed.incrementAndGet();
             }
         } catch (IOException memberIsDown) {
             // Not acknowledged, so it may be lost.
+            failed.incrementAndGet();
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
@@ -55,6 +59,10 @@ final class Writers implements AutoCloseable {
         return List.copyOf(acknowledged);
     }
 
+    long failed() {
+        return failed.get();
+    }
+
     /** Returns after 50 further writes. */
     void awaitProgress() {
         int before = acknowledged().size();
@@ -68,7 +76,7 @@ final class Writers implements AutoCloseable {
 
     @Override
     public synchronized String toString() {
-        return acknowledged.size() + " acknowledged writes, longest pause "
+        return acknowledged.size() + " acknowledged writes, " + failed + " failed, longest pause "
                 + TimeUnit.NANOSECONDS.toMillis(longestPauseNanos) + " ms";
     }
 }
