@@ -26,7 +26,8 @@ public record MemberId(long value) implements Comparable<MemberId> {
     }
 
     /** Orders IDs as unsigned numbers. */
-    // Written out because IDs are looked up for every message, and the generated methods are slow until C2 compiles them.
+    // Written out because IDs are looked up for every message, and the generated methods are slow until C2 compiles
+    // them.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof MemberId id && id.value == value;

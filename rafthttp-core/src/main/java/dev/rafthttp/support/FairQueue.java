@@ -393,9 +393,8 @@ public final class FairQueue {
 
     /** A backlog that may lose messages. The highest penalty is first. */
     private record Victim(Flow flow, double penalty) implements Comparable<Victim> {
-        private static final Comparator<Victim> ORDER = Comparator.comparingDouble(Victim::penalty)
-                .reversed()
-                .thenComparingLong(victim -> victim.flow.ticket);
+        private static final Comparator<Victim> ORDER =
+                Comparator.comparingDouble(Victim::penalty).reversed().thenComparingLong(victim -> victim.flow.ticket);
 
         @Override
         public int compareTo(Victim other) {

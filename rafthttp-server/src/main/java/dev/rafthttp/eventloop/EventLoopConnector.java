@@ -194,7 +194,9 @@ public final class EventLoopConnector extends AbstractConnector {
             if (accepted.supportedOptions().contains(StandardSocketOptions.TCP_NODELAY)) {
                 accepted.setOption(StandardSocketOptions.TCP_NODELAY, true);
             }
-            return sendBufferBytes == 0 ? accepted : accepted.setOption(StandardSocketOptions.SO_SNDBUF, sendBufferBytes);
+            return sendBufferBytes == 0
+                    ? accepted
+                    : accepted.setOption(StandardSocketOptions.SO_SNDBUF, sendBufferBytes);
         }
 
         @Override

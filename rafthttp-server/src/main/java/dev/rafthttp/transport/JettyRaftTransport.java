@@ -525,7 +525,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             TransportRuntime runtime =
                     new TransportRuntime(config(limits), callback, listeners, coupler, budget.memory);
             EventLoop loop = eventLoop != null ? eventLoop : new EventLoop(runtime.threads());
-            JettyRaftTransport transport = new ListeningTransport(runtime, loop, addresses, Optional.ofNullable(snapshots));
+            JettyRaftTransport transport =
+                    new ListeningTransport(runtime, loop, addresses, Optional.ofNullable(snapshots));
             peers.forEach(transport::addPeer);
             return transport;
         }

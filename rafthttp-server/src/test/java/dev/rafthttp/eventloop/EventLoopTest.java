@@ -191,7 +191,8 @@ class EventLoopTest {
             receiver.start();
             receiver.addPeer(new MemberId(1), sender.urls());
             sender.addPeer(to, receiver.urls());
-            await().until(() -> sender.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
+            await().until(() ->
+                    sender.status().peers().get(0).lanes().get(Lane.MESSAGE).attached());
             Message response = Message.newBuilder()
                     .setType(MessageType.MsgAppResp)
                     .setFrom(1)

@@ -160,8 +160,8 @@ class JettyRaftTransportTest {
                 });
 
                 await().during(Duration.ofMillis(200))
-                        .untilAsserted(() ->
-                                assertThat(waiting).isNotEmpty().allMatch(name -> name.equals("event loop")));
+                        .untilAsserted(
+                                () -> assertThat(waiting).isNotEmpty().allMatch(name -> name.equals("event loop")));
             } finally {
                 released.countDown();
             }

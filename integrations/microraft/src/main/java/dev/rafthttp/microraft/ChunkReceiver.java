@@ -39,7 +39,8 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
             }
             this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot create the directory for uploads; set uploadDirectory: " + Errors.describe(e), e);
+            throw new UncheckedIOException(
+                    "cannot create the directory for uploads; set uploadDirectory: " + Errors.describe(e), e);
         }
     }
 

@@ -200,7 +200,9 @@ final class OutboundSnapshot extends BufferingResponseListener implements Snapsh
         }
         Throwable cause = result.getFailure();
         return new PeerUnreachableException(
-                "the snapshot to peer " + peer + " at " + delivery.url() + " was not sent completely: " + Failures.brief(cause), cause);
+                "the snapshot to peer " + peer + " at " + delivery.url() + " was not sent completely: "
+                        + Failures.brief(cause),
+                cause);
     }
 
     private RaftTransportException refusalOf(Response response) {

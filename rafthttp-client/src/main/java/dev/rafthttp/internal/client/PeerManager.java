@@ -427,7 +427,10 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public List<Peer> all() {
-        return peers.values().stream().map(PeerConnections::peer).sorted(Comparator.comparing(Peer::id)).toList();
+        return peers.values().stream()
+                .map(PeerConnections::peer)
+                .sorted(Comparator.comparing(Peer::id))
+                .toList();
     }
 
     @Override

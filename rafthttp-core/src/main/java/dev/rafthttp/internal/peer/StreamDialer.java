@@ -233,7 +233,8 @@ final class StreamDialer {
             } catch (RuntimeException | Error e) {
                 FatalErrors.report(e);
                 LOG.error("the {} stream to peer {} could not be dialled", type.label(), peer.id(), e);
-                refused(new PeerUnreachableException("peer " + peer.id() + " was not dialled: " + Failures.brief(e), e));
+                refused(new PeerUnreachableException(
+                        "peer " + peer.id() + " was not dialled: " + Failures.brief(e), e));
             }
         }
 
@@ -530,7 +531,10 @@ final class StreamDialer {
     void abandon(Throwable cause) {
         if (wanted && !byItself) {
             // The coupler is told the outcome of every dial.
-            peer.stats().dialAbandoned(type, new PeerUnreachableException("given up before it was dialled: " + Failures.brief(cause)));
+            peer.stats()
+                    .dialAbandoned(
+                            type,
+                            new PeerUnreachableException("given up before it was dialled: " + Failures.brief(cause)));
         }
         wanted = false;
         if (current != null) {

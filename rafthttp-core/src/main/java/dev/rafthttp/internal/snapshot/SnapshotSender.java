@@ -175,7 +175,8 @@ public final class SnapshotSender {
                 fail(e);
             } catch (RuntimeException | Error e) {
                 // Raft sends the peer nothing else until it is told how the snapshot ended.
-                fail(new PeerUnreachableException("the snapshot to peer " + peer.id() + " cannot be sent: " + Failures.brief(e), e));
+                fail(new PeerUnreachableException(
+                        "the snapshot to peer " + peer.id() + " cannot be sent: " + Failures.brief(e), e));
             }
         }
 

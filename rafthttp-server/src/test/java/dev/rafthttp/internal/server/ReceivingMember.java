@@ -131,7 +131,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         environment = runtime.environment();
         runtime.start();
         addPeer(peer);
-        server = new RaftHttpServer(runtime, new EventLoop(runtime.threads()), servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+        server = new RaftHttpServer(
+                runtime, new EventLoop(runtime.threads()), servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
         server.bind();
         server.start();
     }

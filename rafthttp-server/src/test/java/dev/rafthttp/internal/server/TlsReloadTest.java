@@ -63,7 +63,11 @@ class TlsReloadTest {
                 TestConfig.of(new MemberId(1), new ClusterId(0xcafe)).tls(files));
         runtime = new TransportRuntime(
                 config, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
-        server = new RaftHttpServer(runtime, new EventLoop(runtime.threads()), member.servlets(), List.of(new InetSocketAddress("127.0.0.1", 0)));
+        server = new RaftHttpServer(
+                runtime,
+                new EventLoop(runtime.threads()),
+                member.servlets(),
+                List.of(new InetSocketAddress("127.0.0.1", 0)));
         runtime.start();
         server.bind();
         server.start();

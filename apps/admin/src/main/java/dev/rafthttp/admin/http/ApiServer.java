@@ -74,7 +74,13 @@ public final class ApiServer implements AutoCloseable {
      *
      * @param connections how many may be in use by those who may use the API. Unauthenticated clients may have half as many
      */
-    public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api, int connections, ServiceThreads threads) {
+    public ApiServer(
+            URI listen,
+            Optional<TokenFile> token,
+            Optional<PeerTls> tls,
+            Handler api,
+            int connections,
+            ServiceThreads threads) {
         this(listen, api, users -> guarded(listen, token, users), LAST_BYTES, tls, connections, threads);
         token.map(ApiToken::new).ifPresent(ApiToken::warnIfOthersMayUseItsFile);
     }
@@ -96,7 +102,14 @@ public final class ApiServer implements AutoCloseable {
 
     /** @param lastBytes how long requests may go on when it is closed */
     public ApiServer(URI listen, Handler api, Duration lastBytes) {
-        this(listen, api, UnaryOperator.identity(), lastBytes, Optional.empty(), ApiSettings.MAX_CONNECTIONS, ServiceThreads.named("api"));
+        this(
+                listen,
+                api,
+                UnaryOperator.identity(),
+                lastBytes,
+                Optional.empty(),
+                ApiSettings.MAX_CONNECTIONS,
+                ServiceThreads.named("api"));
     }
 
     private ApiServer(

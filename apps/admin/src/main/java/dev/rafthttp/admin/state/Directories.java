@@ -70,7 +70,9 @@ public final class Directories implements AutoCloseable {
                     e);
         } catch (IOException e) {
             throw new CannotRunException(
-                    option + " \"" + folder + "\": expected a directory that can be made and written, but " + Errors.describe(e), e);
+                    option + " \"" + folder + "\": expected a directory that can be made and written, but "
+                            + Errors.describe(e),
+                    e);
         }
     }
 

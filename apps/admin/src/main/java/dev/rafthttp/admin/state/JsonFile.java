@@ -61,7 +61,8 @@ public final class JsonFile {
                 | UnsupportedOperationException
                 | ClassCastException
                 | NullPointerException e) {
-            throw new StateFileException(file, "cannot be read: " + Errors.describe(e) + "; repair it, or move it away", e);
+            throw new StateFileException(
+                    file, "cannot be read: " + Errors.describe(e) + "; repair it, or move it away", e);
         }
     }
 

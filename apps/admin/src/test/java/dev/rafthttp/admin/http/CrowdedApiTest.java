@@ -50,7 +50,12 @@ class CrowdedApiTest {
     @BeforeEach
     void start() {
         server = new ApiServer(
-                url, Optional.empty(), Optional.empty(), new ReaderLimit(READERS, new Lasting(), "/last"), CONNECTIONS, ServiceThreads.named("api"));
+                url,
+                Optional.empty(),
+                Optional.empty(),
+                new ReaderLimit(READERS, new Lasting(), "/last"),
+                CONNECTIONS,
+                ServiceThreads.named("api"));
         server.start();
     }
 

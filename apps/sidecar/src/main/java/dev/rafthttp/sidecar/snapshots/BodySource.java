@@ -59,7 +59,8 @@ final class BodySource implements SnapshotSource {
             next = current();
         }
         if (next != null && Content.Chunk.isFailure(next)) {
-            throw new IOException("the request with its data failed: " + Errors.describe(next.getFailure()), next.getFailure());
+            throw new IOException(
+                    "the request with its data failed: " + Errors.describe(next.getFailure()), next.getFailure());
         }
         return count == 0 && next != null ? -1 : count;
     }

@@ -48,7 +48,8 @@ public final class SourceDirectory {
         try {
             return SnapshotSource.of(FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS));
         } catch (IOException e) {
-            throw new IllegalArgumentException("file \"" + name + "\": expected one that can be read, but " + Errors.describe(e), e);
+            throw new IllegalArgumentException(
+                    "file \"" + name + "\": expected one that can be read, but " + Errors.describe(e), e);
         }
     }
 }

@@ -107,7 +107,8 @@ class CallbackPosterTest {
 
             await().atMost(LIMIT).until(() -> !log.warnings().isEmpty());
             assertThat(log.warnings().get(0))
-                    .startsWith("the node does not accept posts at " + node + ": ConnectException: Connection refused;");
+                    .startsWith(
+                            "the node does not accept posts at " + node + ": ConnectException: Connection refused;");
             assertThat(poster.expected()).doesNotContain("secret");
         }
     }

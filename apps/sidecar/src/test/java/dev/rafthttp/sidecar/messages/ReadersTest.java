@@ -151,9 +151,12 @@ class ReadersTest {
 
     @Test
     void shouldQueueWhatDoesNotFitIntoTheWriteOfAnEventLoop() throws Exception {
-        Envelope envelope = new Envelope(new MemberId(1), 0, message(1).toBuilder()
-                .setContext(ByteString.copyFrom(new byte[10_000]))
-                .build());
+        Envelope envelope = new Envelope(
+                new MemberId(1),
+                0,
+                message(1).toBuilder()
+                        .setContext(ByteString.copyFrom(new byte[10_000]))
+                        .build());
         read(new ByteArrayEndPoint());
 
         onEventLoop(() -> {

@@ -106,7 +106,9 @@ final class SqliteFile implements AutoCloseable {
             }
         } catch (IOException | SQLException failure) {
             throw new FatalException(
-                    path + " cannot be used as this member's disk, or another process uses it: " + Errors.describe(failure), failure);
+                    path + " cannot be used as this member's disk, or another process uses it: "
+                            + Errors.describe(failure),
+                    failure);
         }
     }
 
@@ -154,7 +156,8 @@ final class SqliteFile implements AutoCloseable {
                         + " in cluster " + cluster);
             }
         } catch (SQLException | InvalidProtocolBufferException failure) {
-            throw new FatalException(path + " cannot be used as this member's disk: " + Errors.describe(failure), failure);
+            throw new FatalException(
+                    path + " cannot be used as this member's disk: " + Errors.describe(failure), failure);
         }
     }
 

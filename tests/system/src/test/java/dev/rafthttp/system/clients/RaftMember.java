@@ -74,7 +74,8 @@ final class RaftMember implements AutoCloseable {
 
     /** Starts the sidecar in a network namespace, so the node needs a Unix socket to reach it. */
     void startSidecar(Loopback network, String... more) {
-        startSidecar(Command.of(network.command(rafthttp(sidecarArguments(peers, more)).words())));
+        startSidecar(Command.of(
+                network.command(rafthttp(sidecarArguments(peers, more)).words())));
     }
 
     /** Starts the sidecar of another build, with the same directories. */

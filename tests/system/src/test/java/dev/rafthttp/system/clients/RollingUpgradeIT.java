@@ -106,7 +106,10 @@ class RollingUpgradeIT {
                 .get(0);
         System.out.printf(
                 "upgrade from %s: %d acknowledged writes in %d groups, %d lost; 3 equal replicas%n",
-                baseline.getFileName(), writes.size(), GROUPS, writes.lostIn(stored).size());
+                baseline.getFileName(),
+                writes.size(),
+                GROUPS,
+                writes.lostIn(stored).size());
         assertThat(writes.lostIn(stored)).isEmpty();
     }
 
@@ -132,7 +135,8 @@ class RollingUpgradeIT {
         eventually("the resumed snapshot").until(() -> storedBytes(snapshotSender) > beforeRestart);
         assertThat(transfers(snapshotSender))
                 .singleElement()
-                .satisfies(transfer -> assertThat(transfer.getAsJsonObject("retries").keySet())
+                .satisfies(transfer -> assertThat(
+                                transfer.getAsJsonObject("retries").keySet())
                         .isNotEmpty()
                         .doesNotContain("upload_lost"));
         limitSnapshots(snapshotSender, 0);
@@ -160,7 +164,8 @@ class RollingUpgradeIT {
 
     private WriteLoad.Client client(RaftMember member) {
         return number -> {
-            int status = member.ask("PUT", "/kv/key-" + number, "value-" + number).statusCode();
+            int status =
+                    member.ask("PUT", "/kv/key-" + number, "value-" + number).statusCode();
             if (status != 200) {
                 throw new IOException("status " + status);
             }

@@ -185,8 +185,8 @@ class ShardedStoreIT {
                                 .sum()
                         == FEW_GROUPS);
         IntStream.range(0, FEW_GROUPS)
-                .forEach(i -> assertThat(others.get(0).get("GET", "/kv/key-" + i, ""))
-                        .isEqualTo("before"));
+                .forEach(i ->
+                        assertThat(others.get(0).get("GET", "/kv/key-" + i, "")).isEqualTo("before"));
     }
 
     private void start(RaftMember member, String electionTimeout) throws IOException {

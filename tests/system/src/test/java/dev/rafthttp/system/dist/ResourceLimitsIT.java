@@ -135,7 +135,8 @@ class ResourceLimitsIT {
     /** Runs a probe in the cgroup, and fails when the kubelet would have given up on it. */
     private void probe(Cgroup cgroup, String name) {
         JsonObject probe = container.getAsJsonObject(name);
-        int attempts = probe.has("failureThreshold") ? probe.get("failureThreshold").getAsInt() : 3;
+        int attempts =
+                probe.has("failureThreshold") ? probe.get("failureThreshold").getAsInt() : 3;
         List<JsonElement> words = at(probe, "exec.command").getAsJsonArray().asList();
         Stream<Object> healthcheck = Stream.concat(
                 cgroup.exec("timeout", probe.get("timeoutSeconds"), Checkout.resolve("deploy/docker/healthcheck")),

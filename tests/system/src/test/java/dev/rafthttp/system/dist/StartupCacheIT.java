@@ -131,8 +131,7 @@ class StartupCacheIT {
         URI api = FreeUrls.next();
         Path loaded = Files.createTempFile(directory, "loaded", "");
         Command command = Distribution.rafthttp(
-                        home,
-                        List.of("sidecar", "--name=a", "--initial-cluster=a=" + peer, "--listen-node=" + api))
+                        home, List.of("sidecar", "--name=a", "--initial-cluster=a=" + peer, "--listen-node=" + api))
                 .env("JAVA_OPTS", options + " -Xlog:class+load:file=" + loaded + "::filecount=0");
         try (ChildProcess sidecar = command.start(Files.createTempFile(directory, "log", ""))) {
             sidecar.awaitHealthy(api);

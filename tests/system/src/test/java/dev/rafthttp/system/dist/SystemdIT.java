@@ -49,7 +49,8 @@ class SystemdIT {
                 listen-node: http://127.0.0.1:2381
                 """);
         Path script = Checkout.resolve("tests/system/src/test/systemd/boot");
-        container = Command.of(script, Distribution.unpack(directory), directory).start(directory.resolve("boot.log"));
+        container =
+                Command.of(script, Distribution.unpack(directory), directory).start(directory.resolve("boot.log"));
         await().atMost(TIMEOUT).untilAsserted(() -> {
             assertThat(container.isAlive()).as(container::output).isTrue();
             List<ProcessHandle> found = container
@@ -111,8 +112,8 @@ class SystemdIT {
     }
 
     private String sidecarApi(String path, String... options) {
-        Stream<String> curl = Stream.of(
-                "curl", "-sSf", "--unix-socket", "/run/rafthttp/sidecar/api.sock", "http://localhost" + path);
+        Stream<String> curl =
+                Stream.of("curl", "-sSf", "--unix-socket", "/run/rafthttp/sidecar/api.sock", "http://localhost" + path);
         return inside(Stream.concat(curl, Stream.of(options)).toArray(String[]::new))
                 .check();
     }

@@ -105,7 +105,13 @@ record Combination(List<Enum<?>> values) {
                     "streamTimeout",
                     "snapshotTimeout"),
             new Dimension(
-                    Tuning.class, "snapshotRate", "heartbeatCoalescing", "proxiedStreamAge", "executor", "scheduler", "eventLoop"));
+                    Tuning.class,
+                    "snapshotRate",
+                    "heartbeatCoalescing",
+                    "proxiedStreamAge",
+                    "executor",
+                    "scheduler",
+                    "eventLoop"));
 
     boolean has(Enum<?> value) {
         return values.contains(value);
