@@ -14,6 +14,7 @@ public final class LoopSelector extends ManagedSelector implements Executor {
     }
 
     /** Hides a pool's reserved threads, to which Jetty would move the selector before each blocking task. */
+    @SuppressWarnings("UnnecessaryMethodReference") // The result must not be a TryExecutor.
     public static Executor pinning(Executor pool) {
         return pool::execute;
     }
