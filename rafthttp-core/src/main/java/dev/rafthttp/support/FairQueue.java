@@ -23,10 +23,11 @@ import org.jspecify.annotations.Nullable;
  * share the output by bytes (start-time fair queueing; Goyal, Vin and Cheng, 1996). Heartbeats, votes and responses
  * take turns separately from data, so that they do not wait for a round of large messages.
  *
- * <p>A flow may fill half of the queue. When the whole queue is full, the flow with the highest penalty loses its newest
- * messages. The penalty is one for each message that the flow has lost, fading within seconds, plus the age in seconds
- * of its backlog, if that is large. Size alone would let thousands of stalled or flooding groups, each with a small
- * backlog, displace one healthy group with large entries. A flow with recent losses is also served at a lower rate.
+ * <p>A flow may fill half of the queue. When the whole queue is full, the flow with the highest penalty loses its
+ * newest messages. The penalty is one for each message that the flow has lost, fading within seconds, plus the age in
+ * seconds of its backlog, if that is large. Size alone would let thousands of stalled or flooding groups, each with a
+ * small backlog, displace one healthy group with large entries. A flow with recent losses is also served at a lower
+ * rate.
  */
 public final class FairQueue {
     /** What a message counts beside its {@linkplain Messages#weight weight}: about the heap of its objects. */

@@ -35,7 +35,9 @@ public final class EventLoop implements Executor {
         manager = new Manager(executor);
     }
 
-    /** Whether the current thread is that of a loop, or the selector with which a transport reads what it has dialed. */
+    /**
+     * Whether the current thread is that of a loop, or the selector with which a transport reads what it has dialed.
+     */
     public static boolean isCurrent() {
         return EventLoopThread.isCurrent();
     }

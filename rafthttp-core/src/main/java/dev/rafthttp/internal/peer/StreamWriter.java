@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * only queue, so batches form when the network is slower than they are. On a fast network writes complete at once, so a lane that
  * was written a moment ago is left to the {@link WriteScheduler}; messages gather while its thread wakes up.
  *
- * <p>A selector's thread, which forwards or responds to what it reads, hands nothing over: it writes once after all its reads.
+ * <p>A selector's thread, which forwards or responds to what it reads, hands nothing over: it writes once after all its
+ * reads.
  */
 final class StreamWriter {
 

@@ -118,8 +118,10 @@ final class Writes implements Callable<Integer> {
                 .filter(options -> !options.isBlank())
                 .collect(Collectors.joining(" "));
         return Lines.format(
-                "%s, %s, %d cores, Java %s with %s.\n"
-                        + "Medians of %d rounds, with values of %d B. Warm rows: %d s each, after a warm-up of %d s.\n",
+                """
+                %s, %s, %d cores, Java %s with %s.
+                Medians of %d rounds, with values of %d B. Warm rows: %d s each, after a warm-up of %d s.
+                """,
                 launcher == null ? "Commit `" + Checkout.commit() + "`" : "`" + launcher + "`",
                 LocalDate.now(ZoneOffset.UTC),
                 Runtime.getRuntime().availableProcessors(),

@@ -145,7 +145,10 @@ public final class ApiServer implements AutoCloseable {
         tls.map(ApiTls::new).ifPresent(files -> files.addTo(connector));
     }
 
-    /** Whether a socket can be made in a directory: the directory exists, and its path is short enough for {@link UnixSocketFile}. */
+    /**
+     * Whether a socket can be made in a directory: the directory exists, and its path is short enough for {@link
+     * UnixSocketFile}.
+     */
     public static boolean takesSocket(Path folder) {
         return Files.isDirectory(folder)
                 && folder.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_UNIX_FOLDER_BYTES;

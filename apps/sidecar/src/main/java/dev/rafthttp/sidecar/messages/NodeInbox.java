@@ -22,7 +22,8 @@ import java.util.function.Consumer;
 
 /**
  * Received messages that wait for the node, in a {@link FairQueue}. So a peer or group that sends more than the node
- * reads does not delay the others, and data does not delay heartbeats. While the node keeps up, messages bypass the queue.
+ * reads does not delay the others, and data does not delay heartbeats. While the node keeps up, messages bypass the
+ * queue.
  *
  * <p>Messages of no group are never dropped. While they fill the inbox, one more message of each stream and post may
  * wait for capacity, and that stream or post is not read. Data leaves a quarter of the inbox to urgent messages.

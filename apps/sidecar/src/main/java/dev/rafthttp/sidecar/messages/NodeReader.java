@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
  * Handles one {@code GET /v1/messages}: writes the messages of the inbox into the response.
  *
  * <p>The reader has no thread of its own. It has a token, {@link #draining}, as a lane of the transport does. The owner
- * of the token owns the batch and the response. An event loop that brings messages to an idle reader writes them itself,
- * once, when it has read all its connections. Any other thread leaves them to the executor, and goes on reading.
+ * of the token owns the batch and the response. An event loop that brings messages to an idle reader writes them
+ * itself, once, when it has read all its connections. Any other thread leaves them to the executor, and goes on
+ * reading.
  */
 final class NodeReader implements Callback {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReader.class);
@@ -53,7 +54,9 @@ final class NodeReader implements Callback {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final AtomicReference<Write> write = new AtomicReference<>(Write.IN_FLIGHT);
 
-    /** The event loop's thread that owns the token and has not begun to write. No thread can wrongly see itself here. */
+    /**
+     * The event loop's thread that owns the token and has not begun to write. No thread can wrongly see itself here.
+     */
     private @Nullable Thread collector;
 
     // Belong to the owner of the token.
@@ -107,8 +110,8 @@ final class NodeReader implements Callback {
     }
 
     /**
-     * Adds a message to the write that the current event loop makes after its reads. False on any other thread, while an
-     * earlier write is under way, and when the batch is full.
+     * Adds a message to the write that the current event loop makes after its reads. False on any other thread, while
+     * an earlier write is under way, and when the batch is full.
      */
     boolean collect(Envelope envelope) {
         if (!Thread.currentThread().equals(collector)) {

@@ -108,7 +108,9 @@ final class GoStore implements Store {
         }
     }
 
-    /** A connection to a peer goes to a port of the member's own HAProxy, on to the peer's, and from there to the peer. */
+    /**
+     * A connection to a peer goes to a port of the member's own HAProxy, on to the peer's, and from there to the peer.
+     */
     private void startWithHaproxy() throws IOException {
         List<URI> inbound = freeUrls();
         for (int i = 0; i < MEMBERS; i++) {
