@@ -43,7 +43,11 @@ public record WriteRuns(
         writers = writers.stream().distinct().sorted(Comparator.reverseOrder()).toList();
     }
 
-    /** @param progress gets a line for each measurement */
+    /**
+     * Runs all rounds, in each of which the stores take turns.
+     *
+     * @param progress gets a line for each measurement
+     */
     public WriteTable measure(List<StoreKind> kinds, LogLocation log, PrintWriter progress)
             throws IOException, InterruptedException {
         WriteTable table = new WriteTable(log.title(), kinds, progress);
