@@ -62,6 +62,6 @@ class LimitedLinesIT extends SidecarFixture {
 
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(node.texts())
-                        .anySatisfy(line -> assertThat(line).contains("to the node at", "Connection refused")));
+                        .anySatisfy(line -> assertThat(line).contains("not accept posts at", "Connection refused")));
     }
 }
