@@ -24,10 +24,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot takes the same memory whatever the size of its data. */
+@Tag("network")
 class LargeSnapshotIT {
     private static final long SNAPSHOT_DATA_BYTES = 1L << 30;
 

@@ -8,12 +8,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The checker sees random histories of a small Raft: of a correct one, and of ones with an error. */
+@Tag("simulation")
 class ModelHistoryIT {
     private static final long SEED = Seed.or(20261224);
     private static final int HISTORIES = 10;

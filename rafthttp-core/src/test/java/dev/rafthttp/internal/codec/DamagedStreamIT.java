@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * <p>A frame has no checksum, so damage may well give another valid frame. The transport below is there to prevent
  * that.
  */
+@Tag("simulation")
 class DamagedStreamIT {
     private static final int STREAMS = 100;
     private static final int DAMAGES = 200;

@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives encoder and decoder against each other: over a million messages in all. */
+@Tag("simulation")
 class RandomStreamIT {
     private static final int MESSAGES = 260_000;
     private static final long LEADER = 0x8e9e05c52164694dL;

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
  * for them, so when both threads are through, the writer must have settled: nobody will remind it.
  */
 @Timeout(120)
+@Tag("simulation")
 class StreamWriterRaceIT {
     private static final int ROUNDS = 5_000;
     private static final int PATIENCE_SECONDS = 20;
