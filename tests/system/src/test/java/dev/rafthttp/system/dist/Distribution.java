@@ -32,6 +32,8 @@ public final class Distribution {
     /** Creates the start-up cache, as the image's build does. */
     static void createCache(Path home) {
         command(home, Stream.of(home.resolve("bin/create-cache")))
+                // Below the range of FreeUrls, and different for each test runner.
+                .env("PORT_BASE", String.valueOf(19_000 + 4 * Integer.getInteger("test.fork", 0)))
                 .timeout(Duration.ofMinutes(10))
                 .check();
     }
