@@ -95,6 +95,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         a = etcd("a", cluster.get("a"), FreeUrls.next(), folder.resolve("a"), bootstrap);
         b = etcd("b", cluster.get("b"), FreeUrls.next(), folder.resolve("b"), bootstrap);
         awaitHealthy(a, b);
+        // Otherwise a test's puts may compact the log before the leader has found out where the member's log ends.
+        await("the first entries").atMost(PATIENCE).until(() -> java.committed() > 0);
     }
 
     private EtcdMember etcd(String name, URI peer, URI client, Path home, List<String> bootstrap) {
