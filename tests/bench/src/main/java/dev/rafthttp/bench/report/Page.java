@@ -46,16 +46,16 @@ public record Page(String template, String run, List<Chart> charts) {
     }
 
     /**
-     * Replaces what is between {@code <!-- NAME -->} and {@code <!-- /NAME -->} in a page that was written before.
+     * Replaces what is between {@code <!--NAME-->} and {@code <!--/NAME-->} in a page that was written before.
      *
      * @throws IllegalStateException if the page has no such section
      */
     public static void replaceSection(Path docs, String name, String text) throws IOException {
         Path file = docs.resolve("design/benchmarks.md");
         String page = Files.readString(file);
-        String opening = "<!-- " + name + " -->\n";
+        String opening = "<!--" + name + "-->\n";
         int start = page.indexOf(opening);
-        int end = page.indexOf("<!-- /" + name + " -->");
+        int end = page.indexOf("<!--/" + name + "-->");
         if (start < 0 || end < start) {
             throw new IllegalStateException(file + " has no section " + opening.strip());
         }

@@ -44,12 +44,12 @@ class PageTest {
 
     @Test
     void shouldKeepTheRestOfThePageWhenASectionIsReplaced() throws IOException {
-        new Page("a\n<!-- x -->\nold\n<!-- /x -->\nb", "today", List.of()).write(docs);
+        new Page("a\n<!--x-->\nold\n<!--/x-->\nb", "today", List.of()).write(docs);
 
         Page.replaceSection(docs, "x", "new\n");
 
-        assertThat(docs.resolve("design/benchmarks.md")).hasContent("a\n<!-- x -->\n\nnew\n\n<!-- /x -->\nb");
-        assertThatThrownBy(() -> Page.replaceSection(docs, "y", "new\n")).hasMessageContaining("<!-- y -->");
+        assertThat(docs.resolve("design/benchmarks.md")).hasContent("a\n<!--x-->\n\nnew\n\n<!--/x-->\nb");
+        assertThatThrownBy(() -> Page.replaceSection(docs, "y", "new\n")).hasMessageContaining("<!--y-->");
     }
 
     @Test
