@@ -12,6 +12,7 @@ import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.testkit.ReverseProxy;
 import dev.rafthttp.testkit.ReverseProxy.Configuration;
 import dev.rafthttp.testkit.ReverseProxy.Program;
+import dev.rafthttp.testkit.Soak;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -106,7 +107,8 @@ class ProxiesIT {
         cases.add(new Case("direct", new Pair(Dialect.PUSH, leader, follower, folder), leader, follower));
         addAll(Configuration.DEFAULT);
 
-        run(LOAD, Duration.ofSeconds(150));
+        // Always longer than the 60 s after which nginx and Traefik end a request by default.
+        run(LOAD, Soak.of(Duration.ofSeconds(85)).plusSeconds(65));
 
         assertNothingLost();
         assertThat(cases).allSatisfy(each -> {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.network.Pair.Load;
 import dev.rafthttp.network.Wan.Link;
 import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Soak;
 import dev.rafthttp.testkit.Toolchains;
 import java.net.URI;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("network")
 class WanIT {
     private static final Duration IDLE = Duration.ofSeconds(20);
-    private static final Duration LOADED = Duration.ofSeconds(120);
+    private static final Duration LOADED = Soak.of(Duration.ofMinutes(2));
     private static final Load QUIET = new Load(20, 100, 100);
 
     /** Each dialect alone sends 2.6 Mbit/s. */
@@ -130,7 +131,7 @@ class WanIT {
 
         // The load goes on until the peer has stopped.
         for (Pair pair : wan.pairs()) {
-            var unused = pair.send(wan.link.equals(SATURATED) ? BULK : QUIET, LOADED.multipliedBy(2));
+            var unused = pair.send(wan.link.equals(SATURATED) ? BULK : QUIET, LOADED.plusMinutes(2));
         }
         RoundTrip loaded = roundTripAfter(LOADED, wan);
         Counts push = new Counts(wan.push);
