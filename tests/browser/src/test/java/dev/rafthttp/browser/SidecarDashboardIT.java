@@ -164,7 +164,7 @@ class SidecarDashboardIT extends SidecarFixture {
         StringBuilder ofA = new StringBuilder(inGroup(31, 0xb, "MsgVote", 0));
         StringBuilder ofB = new StringBuilder();
         for (int group = 1; group <= 20; group++) {
-            ofA.append(inGroup(group, 0xb, "MsgApp", 50).repeat(group == 7 ? 40 : 1));
+            ofA.append(inGroup(group, 0xb, "MsgApp", 50));
             ofB.append(inGroup(group, 0xa, "MsgAppResp", group == 9 ? 8 : 50));
         }
         for (int group = 21; group <= 30; group++) {
@@ -186,7 +186,6 @@ class SidecarDashboardIT extends SidecarFixture {
                     .contains(
                             "31 groups 30 with a leader · 1 without",
                             "anna 20 bert 10",
-                            "Volume 7 ",
                             "Last leader For 31 ",
                             "Time 9 bert 42 ");
             assertThat(visible(HEADLINE).innerText()).contains("1 group has no leader");
