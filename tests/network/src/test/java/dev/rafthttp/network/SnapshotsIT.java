@@ -18,10 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -36,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("network")
 class SnapshotsIT {
     private static final int MB = 1_000_000;
-    private static final int ROUNDS = 3;
 
     @TempDir
     private Path folder;
@@ -110,28 +107,12 @@ class SnapshotsIT {
     }
 
     @Test
-    void shouldPrintTheThroughputOfUploadAndSingleRequestWhenOnLoopback() throws IOException {
-        compare("loopback", onLoopback(Dialect.PUSH), onLoopback(Dialect.ETCD), data(500));
-    }
-
-    @Test
-    void shouldPrintTheThroughputOfUploadAndSingleRequestWhenTheLinkIsLong() throws IOException {
+    void shouldArriveInBothDialectsWhenTheLinkIsLong() throws IOException {
+        Path data = data(200);
         Wan wan = across(new Link(80, 0, 1_000));
-        compare("80 ms", wan.push, wan.etcd, data(200));
-    }
 
-    /** In turns, after a round for the compiler. */
-    private void compare(String link, Pair upload, Pair single, Path data) throws IOException {
-        List<Double> ratios = new ArrayList<>();
-        for (int round = 0; round <= ROUNDS; round++) {
-            ratios.add(report(link + ", upload", upload, data, send(upload, data, 0))
-                    / report(link + ", single request", single, data, send(single, data, 0)));
-        }
-        System.out.println(String.format(
-                Locale.ROOT,
-                "%s: upload / single request, median: %.2f",
-                link,
-                ratios.stream().skip(1).sorted().toList().get(ROUNDS / 2)));
+        report("80 ms, upload", wan.push, data, send(wan.push, data, 0));
+        report("80 ms, single request", wan.etcd, data, send(wan.etcd, data, 0));
     }
 
     private static CompletableFuture<Duration> send(Pair pair, Path data, long bytesPerSecond) {
