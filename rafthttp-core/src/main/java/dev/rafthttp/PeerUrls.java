@@ -4,12 +4,17 @@ import java.net.URI;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Validates peer URLs as the transport does: {@code http://host:port} or {@code https://host:port}, as in etcd. Use it
  * before a URL enters the Raft log, where an invalid one would fail on every member. Thread-safe.
  */
 public final class PeerUrls {
+    /** Not the path of a Unix socket, which may have an @ too. */
+    private static final Pattern COLON_TO_END_OF_WORD = Pattern.compile("(?<!unix):\\S*");
+
     private PeerUrls() {}
 
     /**
@@ -54,8 +59,15 @@ public final class PeerUrls {
         if (scheme >= 0 && scheme < at) {
             return text.substring(0, scheme + "://".length()) + "xxxxx" + text.substring(at);
         }
-        // Without a scheme. A Unix socket's path may have an @ too.
-        return text.replaceFirst("(?<!unix):\\S*@", ":xxxxx@");
+        // Without a scheme. The pattern must not look for the @ itself: that would take quadratic time.
+        Matcher rest = COLON_TO_END_OF_WORD.matcher(text).region(0, at + 1);
+        while (rest.find()) {
+            int length = rest.group().lastIndexOf('@');
+            if (length >= 0) {
+                return text.substring(0, rest.start()) + ":xxxxx" + text.substring(rest.start() + length);
+            }
+        }
+        return text;
     }
 
     /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */

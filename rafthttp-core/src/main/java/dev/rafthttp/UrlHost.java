@@ -19,7 +19,7 @@ public record UrlHost(String name, int port) {
      * other.
      */
     private static final Pattern IP_ADDRESS =
-            Pattern.compile("([0-9]{1,3}\\.){3}[0-9]{1,3}|\\[?[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[^]]*)?]?");
+            Pattern.compile("([0-9]{1,3}\\.){3}[0-9]{1,3}|\\[?[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[^]]*)?]?");
 
     private static final int MAX_PORT = 65_535;
 

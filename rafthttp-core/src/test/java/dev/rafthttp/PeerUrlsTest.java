@@ -7,6 +7,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -90,5 +91,27 @@ class PeerUrlsTest {
         assertThat(checked).hasSize(1);
         assertThatThrownBy(() -> checked.add(URI.create("http://b:2380")))
                 .isInstanceOf(UnsupportedOperationException.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "http://user:a b@c@host:1, http://xxxxx@host:1",
+        "user:a:b@c@host:1, user:xxxxx@host:1",
+        "option: user:secret@host, option: user:xxxxx@host",
+        "unix:/run/a@b, unix:/run/a@b",
+        "http://host:1, http://host:1"
+    })
+    void shouldHideOnlyCredentialsWhenRedacting(String text, String redacted) {
+        assertThat(PeerUrls.redact(text)).isEqualTo(redacted);
+    }
+
+    /** Milliseconds in linear time, and hours in quadratic time. */
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void shouldNotBacktrackWhenATextHasManyColons() {
+        String text = ":".repeat(4 << 20) + " @";
+
+        assertThat(PeerUrls.redact(text)).isEqualTo(text);
+        assertThat(UrlHost.isLiteral(text)).isFalse();
     }
 }

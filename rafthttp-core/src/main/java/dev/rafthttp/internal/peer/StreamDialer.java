@@ -78,7 +78,7 @@ final class StreamDialer {
     /** With these a proxy says that the peer is down. */
     private static final Set<Integer> GATEWAY_ERRORS = Set.of(502, 503, 504);
 
-    private static final Pattern MILLIS = Pattern.compile("\\d+ ms");
+    private static final Pattern MILLIS = Pattern.compile("\\d{1,19} ms");
 
     private final PeerEnvironment environment;
     private final TransportConfig config;

@@ -144,7 +144,7 @@ public final class UploadHeaders {
                 List.of(Objects.requireNonNullElse(header.apply(ACCEPT_ENCODING), "")
                         .strip()
                         .toLowerCase(Locale.ROOT)
-                        .split("\\s*,\\s*")));
+                        .split("[\\s,]+")));
     }
 
     /** Whether a {@code PATCH} completes its upload. */

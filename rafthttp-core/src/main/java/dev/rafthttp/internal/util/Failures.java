@@ -20,7 +20,7 @@ public final class Failures {
     private static final Pattern OBJECT_DUMP = Pattern.compile("\\w@\\p{XDigit}{4,8}(?![\\w.-])");
 
     /** The first number in Jetty's "Idle timeout expired: 4001/4000 ms". */
-    private static final Pattern ELAPSED = Pattern.compile("\\d+/(?=\\d+ ms)");
+    private static final Pattern ELAPSED = Pattern.compile("\\d{1,19}/(?=\\d+ ms)");
 
     private Failures() {}
 

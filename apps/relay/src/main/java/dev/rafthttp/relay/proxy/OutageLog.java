@@ -32,7 +32,7 @@ final class OutageLog {
 
     synchronized void failed(Dial dial, RaftTransportException cause) {
         // The time that a dial is given changes from dial to dial.
-        String reason = cause.getMessage().replaceAll("\\d+ ms", "");
+        String reason = cause.getMessage().replaceAll("\\d{1,19} ms", "");
         boolean isNewReason = !failing.containsValue(reason);
         // A member that starts accepts some streams before others. Those still belong to the last outage.
         if (failing.put(dial, reason) == null && unreachable.add(dial.member())) {
