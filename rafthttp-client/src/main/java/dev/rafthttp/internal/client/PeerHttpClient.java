@@ -25,7 +25,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  * peer sends acknowledgements all the time; handing them over would need a thread per peer.
  */
 final class PeerHttpClient {
-    /** Two streams, posts up to their configured limit of 64, snapshots, and a probe. */
+    /** Two streams, ample room for posts, snapshots, and a probe. */
     private static final int MAX_CONNECTIONS_PER_PEER = 2 + 64 + Peer.MAX_SNAPSHOTS * UploadRequest.MAX_PARTS + 1;
 
     /**

@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * <p>Messages of no group are never dropped. While they fill the inbox, one more message of each stream and post may
  * wait for capacity, and that stream or post is not read. Data leaves a quarter of the inbox to urgent messages.
  *
- * <p>Groups have the same bounds again, and never hold a stream. What does not fit is dropped from the largest backlog.
+ * <p>Groups have the same bounds again, and never hold a stream. What does not fit is dropped from a congested group.
  *
  * <p>Any thread may put; one consumer at a time takes. Guarded by its own lock, which is not held while the consumer is
  * called, or while a stage is completed.
