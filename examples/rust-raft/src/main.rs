@@ -2,10 +2,11 @@
 //! only. docs/guides/your-raft-library.md starts three of them.
 
 mod disk;
+mod http;
 mod store;
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::mpsc::{Sender, channel, sync_channel};
+use std::sync::mpsc::{channel, sync_channel};
 use std::{env, process, thread};
 
 use disk::Disk;
@@ -13,8 +14,7 @@ use rafthttp_sidecar::{Client, Config, Stop};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use slog::{Drain, Level, Logger, Never, OwnedKVList, Record, o};
-use store::{Event, Store, TIMEOUT};
-use tiny_http::{Response, Server};
+use store::{Event, Store};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
@@ -45,31 +45,13 @@ fn run(arguments: &[String]) -> Result<()> {
     thread::spawn(move || signals.forever().try_for_each(|_| to_store.send(Event::Signal)));
     let to_store = events.clone();
     thread::spawn(move || notices.iter().try_for_each(|()| to_store.send(Event::Draining)));
-    let server = Server::http(option("--listen", "127.0.0.1:8080"))?;
-    thread::spawn(move || serve(&server, &events));
+    http::serve(option("--listen", "127.0.0.1:8080"), events)?;
     let disk = Disk::open(option("--data", "data"))?;
     Store::open(member, urls, disk, !options.contains_key("--join"), client, &log)?.run(&inbox)
 }
 
 fn parse(hex: &str) -> Result<u64> {
     Ok(u64::from_str_radix(hex, 16)?)
-}
-
-fn serve(server: &Server, events: &Sender<Event>) {
-    for mut request in server.incoming_requests() {
-        let events = events.clone();
-        thread::spawn(move || {
-            let (what, mut body) = (format!("{}{}", request.method(), request.url()), String::new());
-            if request.as_reader().read_to_string(&mut body).is_ok() {
-                let (result, applied) = channel();
-                drop(events.send(Event::Request(what, body, result)));
-                let outcome = applied.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err("it may be applied or not".into()));
-                let (status, text) = outcome.map_or_else(|reason| (503, reason.to_string()), |text| (200, text));
-                // The user may have gone.
-                drop(request.respond(Response::from_string(text).with_status_code(status)));
-            }
-        });
-    }
 }
 
 /// Prints what Raft and the client say.

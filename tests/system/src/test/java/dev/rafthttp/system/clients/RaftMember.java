@@ -10,6 +10,7 @@ import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.function.Executable;
 
 /** A member of the key-value store in examples/: a node, and its sidecar, each in a process of its own. */
 final class RaftMember implements AutoCloseable {
@@ -168,6 +170,23 @@ final class RaftMember implements AutoCloseable {
         List<ChildProcess> both = List.of(Objects.requireNonNull(sidecar), Objects.requireNonNull(node));
         both.forEach(each -> each.process().destroy());
         return both.stream().map(each -> each.awaitExit(PATIENCE)).toList();
+    }
+
+    /** Stops the node while the action runs, as a busy machine does. */
+    void whileNodeIsSuspended(Executable action) throws Throwable {
+        Objects.requireNonNull(node).suspend();
+        try {
+            action.execute();
+        } finally {
+            node.resume();
+        }
+    }
+
+    /** Opens a connection to the store's API. */
+    Socket connect() throws IOException {
+        Socket socket = new Socket(keys.getHost(), keys.getPort());
+        socket.setSoTimeout(Math.toIntExact(PATIENCE.toMillis()));
+        return socket;
     }
 
     void killNode() {

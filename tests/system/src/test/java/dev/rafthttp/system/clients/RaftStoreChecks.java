@@ -1,11 +1,13 @@
 package dev.rafthttp.system.clients;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -174,6 +176,32 @@ abstract class RaftStoreChecks {
         System.out.println("restart of a follower's sidecar beside " + program.getFileName() + ": " + writers);
         assertThat(writers.failed()).isZero();
         assertThat(members).allMatch(member -> member.status().get("term").getAsLong() == term);
+    }
+
+    @Test
+    void shouldServeEveryConnectionWhenSeveralArriveAtOnce() throws Throwable {
+        RaftMember member = new RaftMember("1", folder);
+        members.add(member);
+        member.startSidecar();
+        member.startNode(program, urls());
+        member.status();
+        List<Socket> sockets = new ArrayList<>();
+        try {
+            member.whileNodeIsSuspended(() -> {
+                for (int i = 0; i < 8; i++) {
+                    sockets.add(member.connect());
+                }
+            });
+
+            for (Socket socket : sockets) {
+                socket.getOutputStream().write("GET /status HTTP/1.1\r\nHost: store\r\n\r\n".getBytes(US_ASCII));
+                assertThat(socket.getInputStream().readNBytes(12)).endsWith(" 200".getBytes(US_ASCII));
+            }
+        } finally {
+            for (Socket socket : sockets) {
+                socket.close();
+            }
+        }
     }
 
     private RaftMember leader() {
