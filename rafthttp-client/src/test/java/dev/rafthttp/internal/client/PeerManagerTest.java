@@ -517,10 +517,10 @@ class PeerManagerTest {
                 .setType(MessageType.MsgProp)
                 .build();
         manager.send(large);
+        await().until(() -> lane(manager, Lane.MESSAGE).sent() == 1);
 
         assertThat(CompletableFuture.runAsync(manager::close)).succeedsWithin(Duration.ofMinutes(1));
 
-        assertThat(lane(manager, Lane.MESSAGE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.MESSAGE).inDoubt()).isEqualTo(1);
     }
 
