@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * A Jetty connector for one TCP address or Unix socket, whose connections an {@link EventLoop} serves. It is bound,
  * added to its server, and started, in this order and once. Stopping it closes its connections, frees the address, and
  * waits for the loop, so the loop's own thread must not do that.
+ *
+ * <p>Starting it wraps the server's error handler, to avoid a race in Jetty by which a malformed request can corrupt
+ * the input of other connections. Set the error handler before that.
  */
 public final class EventLoopConnector extends AbstractConnector {
     /** Connections that may wait to be accepted. With Java's 50, a burst would lose a second to TCP's retries. */
@@ -108,6 +111,7 @@ public final class EventLoopConnector extends AbstractConnector {
     @Override
     protected void doStart() throws Exception {
         Acceptor acceptor = new Acceptor(getTransport());
+        MalformedRequestGuard.addTo(this);
         super.doStart();
         LoopSelector running = loop.acquire();
         selector = running;
