@@ -105,10 +105,17 @@ class MalformedRequestGuardTest {
     @Test
     void shouldKeepTheConnectionWhenAWellFormedRequestFails() throws IOException {
         String responses = exchange("GET /missing HTTP/1.1\r\nHost: localhost\r\n\r\n"
-                + "GET / HTTP/1.1\r\nHost: localhost\r\nRejected: yes\r\n\r\n"
-                + "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+                + "GET /missing HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
 
-        assertThat(responses).containsSubsequence("HTTP/1.1 404", "HTTP/1.1 403", "HTTP/1.1 404");
+        assertThat(responses).containsSubsequence("HTTP/1.1 404", "HTTP/1.1 404");
+    }
+
+    @Test
+    void shouldReleaseTheInputBufferWhenACustomizerRejectsARequest() throws IOException {
+        String response = exchange(
+                "PUT / HTTP/1.1\r\nHost: localhost\r\nRejected: yes\r\nConnection: close\r\nContent-Length: 1\r\n\r\nx");
+
+        assertThat(response).startsWith("HTTP/1.1 403");
         await().until(() -> buffers.getLeaks().isEmpty());
     }
 
