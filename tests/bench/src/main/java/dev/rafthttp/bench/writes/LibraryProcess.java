@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LibraryProcess {
     private static final int MEMBERS = 3;
-    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(60);
-    private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long ELECTION_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private LibraryProcess() {}
 
@@ -53,37 +53,39 @@ public final class LibraryProcess {
         @SuppressWarnings("unchecked")
         BiConsumer<String, byte[]> puts = (BiConsumer<String, byte[]>) store;
         byte[] value = new byte[Integer.parseInt(args[2])];
-        awaitLeader(() -> puts.accept("first", value));
+        write(puts, "first", value);
         System.out.println(Sample.LINE);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         for (@Nullable String line = input.readLine(); line != null; line = input.readLine()) {
             String[] numbers = line.split(" ", -1);
-            System.out.println(measure(puts, value, Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1])));
+            Sample sample = measure(puts, value, Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]));
+            System.out.println(sample.toLine());
         }
         ((Closeable) store).close();
     }
 
-    private static String measure(BiConsumer<String, byte[]> puts, byte[] value, int writers, int seconds)
+    static Sample measure(BiConsumer<String, byte[]> puts, byte[] value, int writers, int seconds)
             throws InterruptedException {
         List<Writer> load = IntStream.range(0, writers)
-                .<Writer>mapToObj(i -> () -> puts.accept("writer-" + i, value))
+                .<Writer>mapToObj(i -> () -> write(puts, "writer-" + i, value))
                 .toList();
         ProcessCpu cpu = new ProcessCpu();
         long cpuBefore = cpu.nanos();
-        return TimedWrites.run(load, seconds).sample(cpu.nanos() - cpuBefore).toLine();
+        return TimedWrites.run(load, seconds).sample(cpu.nanos() - cpuBefore);
     }
 
-    private static void awaitLeader(Runnable write) {
-        long end = System.nanoTime() + START_NANOS;
+    /** Retries while the store has no leader, as a client would, so that an election counts as latency. */
+    private static void write(BiConsumer<String, byte[]> puts, String key, byte[] value) {
+        long end = System.nanoTime() + ELECTION_LIMIT_NANOS;
         while (true) {
             try {
-                write.run();
+                puts.accept(key, value);
                 return;
             } catch (RuntimeException notYet) {
                 if (System.nanoTime() - end > 0) {
                     throw notYet;
                 }
-                LockSupport.parkNanos(LOOK_EVERY_NANOS);
+                LockSupport.parkNanos(RETRY_NANOS);
             }
         }
     }

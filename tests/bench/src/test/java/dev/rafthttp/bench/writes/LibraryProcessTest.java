@@ -1,0 +1,23 @@
+package dev.rafthttp.bench.writes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Test;
+
+class LibraryProcessTest {
+    @Test
+    void shouldKeepMeasuringWhenTheLeaderChanges() throws InterruptedException {
+        AtomicInteger attempts = new AtomicInteger();
+        BiConsumer<String, byte[]> store = (key, value) -> {
+            if (attempts.incrementAndGet() <= 3) {
+                throw new IllegalStateException("there is no leader");
+            }
+        };
+
+        Sample sample = LibraryProcess.measure(store, new byte[1], 1, 0);
+
+        assertThat(sample.figures().get(Figure.WRITES)).isPositive();
+    }
+}
