@@ -25,12 +25,14 @@ public final class Checkout {
         return ROOT.resolve(path);
     }
 
-    /** The abbreviated commit that is checked out, with {@code -dirty} if files have changed. */
+    /** The current commit, marked if a file has changed outside {@code docs}, where the benchmarks write their results. */
     public static String commit() {
-        return Command.of("git", "describe", "--always", "--dirty")
+        String commit =
+                Command.of("git", "describe", "--always").in(ROOT).check().strip();
+        String changes = Command.of("git", "diff", "--name-only", "HEAD", "--", ":!docs")
                 .in(ROOT)
-                .check()
-                .strip();
+                .check();
+        return changes.isBlank() ? commit : commit + "-dirty";
     }
 
     private static Optional<Path> rootAbove(Path start) {
