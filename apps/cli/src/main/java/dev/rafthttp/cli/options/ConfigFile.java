@@ -15,7 +15,6 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.ScalarNode;
@@ -75,7 +74,8 @@ final class ConfigFile {
             // Its message would quote the line, which may hold a secret.
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
             throw OptionException.because(OPTION, name, "line " + line + ": invalid YAML: " + e.getProblem());
-        } catch (YAMLException e) {
+        } catch (RuntimeException e) {
+            // SnakeYAML does not wrap everything in a YAMLException: a bad tag or escape fails in other ways.
             throw OptionException.because(OPTION, name, "invalid YAML: " + e.getMessage());
         }
         if (content instanceof MappingNode map) {
