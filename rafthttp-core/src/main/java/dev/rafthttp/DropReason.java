@@ -8,7 +8,7 @@ public enum DropReason {
     QUEUE_FULL("queue_full"),
     /** No stream was attached and the pipeline's queue was full. */
     NO_ROUTE("no_route"),
-    /** It waited for a stream, and the next dial failed. */
+    /** It was queued when its stream was lost, or when the dial or post ahead of it failed. */
     STREAM_LOST("stream_lost"),
     /** There was no connection to the peer for its post, or for the stream of its group, so nothing of it was written. */
     UNREACHABLE("unreachable"),
@@ -45,7 +45,19 @@ public enum DropReason {
     EMPTY("empty"),
 
     /** It belongs to a group, and the peer takes none: it is etcd, a relay or a remote, or has groups disabled. */
-    GROUPS_UNSUPPORTED("groups_unsupported");
+    GROUPS_UNSUPPORTED("groups_unsupported"),
+
+    /** It reached a sidecar whose node was detaching. */
+    NO_NODE("no_node"),
+
+    /** A node posted it to its sidecar, which could not parse it. */
+    MALFORMED("malformed"),
+
+    /** A node posted it to its sidecar while other posts used up the memory limit. */
+    MEMORY_LIMIT("memory_limit"),
+
+    /** A node posted a large MsgSnap, and its sidecar could not write it to the snapshot directory. */
+    SPOOL_FAILED("spool_failed");
 
     private final String label;
 

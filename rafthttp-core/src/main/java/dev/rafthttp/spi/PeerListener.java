@@ -7,6 +7,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.raftpb.MessageType;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -54,6 +55,13 @@ public interface PeerListener {
      */
     default void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {}
 
+    /**
+     * Explains a message to the peer that is {@linkplain #dropped dropped} as {@link DropReason#TOO_LARGE}.
+     *
+     * @param error names the size, the limit and the remedy
+     */
+    default void tooLarge(long group, MessageType type, String error) {}
+
     /** A stream or post failed, and nobody knows whether the peer has these messages. */
     default void inDoubt(Lane lane, long messages) {}
 
@@ -98,6 +106,14 @@ public interface PeerListener {
      * @param nanos how long the transfer took
      */
     default void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {}
+
+    /**
+     * The result of sending a MsgSnap, with or without separate data, is about to be reported to Raft.
+     *
+     * @param group unsigned; 0 for the single group
+     * @param failure why it failed, for operators; empty if the peer received it
+     */
+    default void snapshotReported(long group, Optional<String> failure) {}
 
     /** A snapshot is still under way, in either direction. Called at most once per second for each. */
     default void snapshotProgress(SnapshotProgress progress) {}

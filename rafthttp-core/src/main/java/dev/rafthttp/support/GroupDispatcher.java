@@ -31,7 +31,7 @@ public final class GroupDispatcher {
         /**
          * A message will not be processed.
          *
-         * @param reason {@link DropReason#BACKLOG_FULL} or {@link DropReason#CLOSED}
+         * @param reason {@link DropReason#BACKLOG_FULL}, {@link DropReason#CLOSED}, or the argument of {@link #discard}
          */
         void dropped(Envelope envelope, DropReason reason);
     }
@@ -133,14 +133,21 @@ public final class GroupDispatcher {
         }
     }
 
-    /** Drops the messages that wait, and all that still come. */
+    /** Drops the queued messages. */
+    public void discard(DropReason reason) {
+        List<Envelope> queued;
+        synchronized (this) {
+            queued = backlog.drain();
+        }
+        queued.forEach(each -> handler.dropped(each, reason));
+    }
+
+    /** Drops the queued messages, and all later ones. */
     public void close() {
-        List<Envelope> waiting;
         synchronized (this) {
             closed = true;
-            waiting = backlog.drain();
         }
-        waiting.forEach(each -> handler.dropped(each, DropReason.CLOSED));
+        discard(DropReason.CLOSED);
     }
 
     @Override

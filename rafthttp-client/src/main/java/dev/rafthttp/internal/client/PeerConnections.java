@@ -98,6 +98,14 @@ final class PeerConnections {
         }
     }
 
+    /** Accepts the peer's messages again. In etcd's dialect, that requires dialing. */
+    void startReceiving(boolean isRunning) {
+        peer.startReceiving();
+        if (isRunning && peer.dialect() == Dialect.ETCD && !peer.isRemote()) {
+            dialers.start();
+        }
+    }
+
     /** Closes the streams and snapshots whose other end is no longer the peer: by its URLs, its name or the files of TLS. */
     void closeUntrusted() {
         peer.closeUntrusted();

@@ -79,6 +79,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
     private volatile State state = State.NEW;
     private final Set<MemberId> introduced = new HashSet<>();
+    private boolean receiving = true;
 
     private enum State {
         NEW,
@@ -176,13 +177,22 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data) {
+        return sendSnapshot(snapshot, data, false).thenAccept(sent -> {});
+    }
+
+    @Override
+    public CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data) {
+        return sendSnapshot(snapshot, data, true);
+    }
+
+    private CompletionStage<Boolean> sendSnapshot(Envelope snapshot, SnapshotSource data, boolean inline) {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException("the message is a " + message.getType() + ": expected a MsgSnap");
         }
         PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
-            return peer.snapshots().send(snapshot.group(), message, data);
+            return peer.snapshots().send(snapshot.group(), message, data, inline);
         }
         droppedForUnknown(snapshot);
         return SnapshotSender.unsent(
@@ -274,6 +284,10 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         Peer peer = added.peer();
         if (state == State.CLOSED || isKept(peer.id(), peer.isRemote())) {
             return new Inserted(false, false, null);
+        }
+        if (!receiving) {
+            // Calls no user code, because a new peer has neither streams nor a backlog.
+            peer.stopReceiving();
         }
         return new Inserted(true, state == State.RUNNING, peers.put(peer.id(), added));
     }
@@ -371,6 +385,22 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     /** As {@code JettyRaftTransport.streams}. */
     public StreamControl streams() {
         return this;
+    }
+
+    @Override
+    public void stopReceiving() {
+        setReceiving(false).forEach(each -> each.peer().stopReceiving());
+    }
+
+    @Override
+    public void startReceiving() {
+        setReceiving(true).forEach(each -> each.startReceiving(isRunning()));
+    }
+
+    /** Returns the existing peers. Later ones inherit the new value. */
+    private synchronized List<PeerConnections> setReceiving(boolean value) {
+        receiving = value;
+        return List.copyOf(peers.values());
     }
 
     @Override

@@ -41,6 +41,7 @@ final class Inbox {
     private final Consumer<Envelope> backlogFull;
     private volatile boolean paused;
     private volatile boolean closed;
+    private volatile boolean receiving = true;
 
     /** @param backlogFull gets each message of a group that does not fit in the backlog */
     Inbox(MemberId peer, PeerEnvironment environment, PeerStats stats, Consumer<Envelope> backlogFull) {
@@ -68,7 +69,7 @@ final class Inbox {
     @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
         // The streams are closed later, in the mailbox. By then a successor of this peer may have delivered newer
         // messages.
-        DropReason rejected = closed ? DropReason.CLOSED : paused ? DropReason.PAUSED : check(lane, envelope);
+        DropReason rejected = rejection(lane, envelope);
         if (rejected != null) {
             dropped(lane, envelope, rejected);
             return null;
@@ -82,6 +83,16 @@ final class Inbox {
             return dispatcher.dispatch(envelope) ? RaftCallback.TAKEN : null;
         }
         return process(lane, envelope);
+    }
+
+    private @Nullable DropReason rejection(Lane lane, Envelope envelope) {
+        if (closed) {
+            return DropReason.CLOSED;
+        }
+        if (!receiving) {
+            return DropReason.NO_NODE;
+        }
+        return paused ? DropReason.PAUSED : check(lane, envelope);
     }
 
     private @Nullable DropReason check(Lane lane, Envelope envelope) {
@@ -124,7 +135,10 @@ final class Inbox {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }
-        stats.processFailed(lane, type, failure);
+        // A sidecar fails the messages that it discards for a detached node, and counts them itself.
+        if (receiving) {
+            stats.processFailed(lane, type, failure);
+        }
         return RaftCallback.TAKEN;
     }
 
@@ -150,7 +164,7 @@ final class Inbox {
 
         @Override
         public void dropped(Envelope envelope, DropReason reason) {
-            if (reason == DropReason.CLOSED) {
+            if (reason != DropReason.BACKLOG_FULL) {
                 Inbox.this.dropped(laneOf(envelope), envelope, reason);
             } else if (envelope.group() == Envelope.NO_GROUP) {
                 // Raft gets no report, because the peer can be reached.
@@ -229,6 +243,20 @@ final class Inbox {
     /** Drops everything until {@code paused} is false again. */
     void setPaused(boolean paused) {
         this.paused = paused;
+    }
+
+    boolean isReceiving() {
+        return receiving;
+    }
+
+    void startReceiving() {
+        receiving = true;
+    }
+
+    /** Drops the backlog, and all messages from streams until {@link #startReceiving}. */
+    void stopReceiving() {
+        receiving = false;
+        dispatcher.discard(DropReason.NO_NODE);
     }
 
     /** Drops the backlog, and whatever streams still bring. */

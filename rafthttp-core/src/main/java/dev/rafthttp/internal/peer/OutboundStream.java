@@ -3,7 +3,6 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.GroupEncoder;
@@ -11,6 +10,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Yielder;
 import dev.rafthttp.raftpb.Message;
@@ -116,6 +116,10 @@ public final class OutboundStream {
     private @Nullable ByteBuffer piece;
 
     private int batchMessages;
+
+    /** How many messages the other end has rejected so far. */
+    private long rejected;
+
     private long batchStartNanos;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
@@ -330,9 +334,7 @@ public final class OutboundStream {
         try {
             Acknowledgement ack = Objects.requireNonNull(newest.getAndSet(null));
             roundTrip = counters.acknowledged(ack, lastProgressNanos);
-            while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.refused()) {
-                report(snapshots.remove(), SnapshotStatus.FINISH);
-            }
+            reportAcknowledged(ack);
         } catch (PeerUnreachableException impossible) {
             listener.ended(impossible);
             return;
@@ -343,6 +345,23 @@ public final class OutboundStream {
                     type, posted == null ? roundTrip : Math.max(1, Math.min(roundTrip, lastProgressNanos - posted)));
         }
         listener.changed();
+    }
+
+    /** An acknowledgement does not say which messages were rejected, so any snapshot that it covers may be one. */
+    private void reportAcknowledged(Acknowledgement ack) {
+        boolean hasRejections = ack.refused() > rejected;
+        rejected = ack.refused();
+        if (hasRejections) {
+            stats.rejectedByPeer();
+        }
+        while (!snapshots.isEmpty() && snapshots.element().number <= ack.delivered() + ack.refused()) {
+            Envelope snapshot = snapshots.remove().envelope;
+            if (hasRejections) {
+                stats.snapshotFailed(snapshot.group(), snapshot.message(), "the peer rejected messages on its stream");
+            } else {
+                stats.snapshotDelivered(snapshot.group(), snapshot.message());
+            }
+        }
     }
 
     /** Closes the stream if it is silent. A link heartbeat is due also while messages flow, because its round trip is measured. */
@@ -415,7 +434,8 @@ public final class OutboundStream {
         if (!isFinished) {
             closeSink(cause);
         }
-        snapshots.forEach(unread -> report(unread, SnapshotStatus.FAILURE));
+        snapshots.forEach(unread ->
+                stats.snapshotFailed(unread.envelope.group(), unread.envelope.message(), Failures.brief(cause)));
         stats.inDoubt(type.lane(), counters.inDoubt());
         if (!isFinished) {
             stats.detached(type, cause);
@@ -426,10 +446,6 @@ public final class OutboundStream {
             // Only after the listeners know it, because the reader asks for the next stream at once.
             sink.end();
         }
-    }
-
-    private void report(UnreadSnapshot snapshot, SnapshotStatus status) {
-        stats.reportSnapshot(snapshot.envelope.group(), snapshot.envelope.message(), status);
     }
 
     void closeSink(Throwable cause) {

@@ -46,6 +46,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +115,8 @@ public final class Peer {
 
     /** Whether heartbeats of groups wait for a flush that has been scheduled. */
     private final AtomicBoolean isCoalescing = new AtomicBoolean();
+
+    private final AtomicInteger receiveEpoch = new AtomicInteger();
 
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
     private volatile boolean paused;
@@ -561,7 +564,12 @@ public final class Peer {
                 stream,
                 environment.scheduler(),
                 maxSilence.toNanos());
-        mailbox.execute(() -> lane.accepted(receiver, dial));
+        mailbox.execute(() -> {
+            lane.accepted(receiver, dial);
+            if (!isReceiving()) {
+                receiver.close(noNode());
+            }
+        });
         return receiver;
     }
 
@@ -676,6 +684,37 @@ public final class Peer {
      */
     public void acceptSnapshot(Message m) {
         inbox.acceptPost(m);
+    }
+
+    /** Returns whether the peer's streams, posts and snapshots may be accepted. */
+    public boolean isReceiving() {
+        return inbox.isReceiving();
+    }
+
+    /** Returns a number that {@link #stopReceiving} changes. A snapshot must be delivered in the epoch in which it began. */
+    public int receiveEpoch() {
+        return receiveEpoch.get();
+    }
+
+    /** Accepts the peer's messages again. */
+    public void startReceiving() {
+        inbox.startReceiving();
+    }
+
+    /** Closes the streams from the peer and discards its backlog. Both have happened when this method returns. */
+    public void stopReceiving() {
+        receiveEpoch.incrementAndGet();
+        inbox.stopReceiving();
+        for (InboundLane lane : inbound.values()) {
+            StreamReceiver open = lane.open();
+            if (open != null) {
+                open.close(noNode());
+            }
+        }
+    }
+
+    private static PeerUnreachableException noNode() {
+        return new PeerUnreachableException("the local Raft node has detached");
     }
 
     public boolean isPaused() {

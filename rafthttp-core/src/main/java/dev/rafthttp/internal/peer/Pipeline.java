@@ -6,11 +6,13 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.spi.relay.RefusalResponse;
 import java.net.URI;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -18,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends messages to a peer in one post each: MsgSnap always, and other messages while no stream is attached; etcd's
- * {@code pipeline}. Posts may overtake each other. Urgent messages come first, and entries leave them a part of the queue and one post.
+ * {@code pipeline}. Posts may overtake each other. When the peer turns out to be unavailable, the queue is discarded, as with a lost stream.
+ * Urgent messages come first, and entries leave them a part of the queue and one post.
  *
  * <p>Any thread may call the methods that are not private. The state belongs to the mailbox.
  */
@@ -76,19 +79,24 @@ final class Pipeline {
     }
 
     private boolean step() {
-        while (closed || inFlight.get() < maxInFlight) {
-            Envelope envelope = queue.poll(closed || bulkInFlight < Math.max(1, maxInFlight - 1));
+        if (closed) {
+            dropQueued(DropReason.CLOSED);
+        }
+        while (!closed && inFlight.get() < maxInFlight) {
+            Envelope envelope = queue.poll(bulkInFlight < Math.max(1, maxInFlight - 1));
             if (envelope == null) {
                 break;
             }
-            if (closed) {
-                queue.release();
-                stats.dropped(Lane.PIPELINE, envelope.group(), envelope.message(), DropReason.CLOSED);
-            } else {
-                post(envelope);
-            }
+            post(envelope);
         }
         return false;
+    }
+
+    private void dropQueued(DropReason reason) {
+        for (Envelope next = queue.poll(true); next != null; next = queue.poll(true)) {
+            queue.release();
+            stats.dropped(Lane.PIPELINE, next.group(), next.message(), reason);
+        }
     }
 
     private void post(Envelope envelope) {
@@ -141,6 +149,10 @@ final class Pipeline {
             end(() -> {
                 urls.unreachable(url);
                 stats.postRefused(message, cause);
+                if (cause.getCause() instanceof RefusalResponse response
+                        && response.status() == Refusal.NO_NODE.status()) {
+                    dropQueued(DropReason.STREAM_LOST);
+                }
             });
         }
 
@@ -149,6 +161,7 @@ final class Pipeline {
             end(() -> {
                 urls.unreachable(url);
                 stats.postFailed(message, begun, cause);
+                dropQueued(DropReason.STREAM_LOST);
             });
         }
 

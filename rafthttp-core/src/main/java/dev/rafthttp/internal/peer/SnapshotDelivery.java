@@ -116,6 +116,15 @@ public final class SnapshotDelivery {
         }
     }
 
+    /** Ends the delivery without counting or reporting it, because the caller sends the message another way. */
+    public boolean withdraw() {
+        boolean isFirst = ended.compareAndSet(false, true);
+        if (isFirst) {
+            stats.snapshotWithdrawn(meter);
+        }
+        return isFirst;
+    }
+
     /** Returns whether this is the first outcome. */
     private boolean end(boolean succeeded) {
         boolean isFirst = ended.compareAndSet(false, true);

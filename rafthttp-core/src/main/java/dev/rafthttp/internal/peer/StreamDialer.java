@@ -159,7 +159,9 @@ final class StreamDialer {
     /** Dials. If there is a stream or a dial already, dials after its end. */
     void dial() {
         wanted = current != null;
-        if (current == null && !closed) {
+        // In etcd's dialect the dialed stream carries the peer's messages.
+        if (current == null && !closed && (peer.dialect() == Dialect.PUSH || peer.isReceiving())) {
+            redial.cancel();
             begin(new Attempt(peer.urls().pick(), prefersBatches, null));
         }
     }

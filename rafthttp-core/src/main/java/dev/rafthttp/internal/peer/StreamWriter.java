@@ -42,7 +42,7 @@ final class StreamWriter {
 
     /** What the lane does with messages. */
     private enum Phase {
-        /** Keeps them, from the end of a stream until the next dial has succeeded or failed. */
+        /** Queues them until the pending dial has succeeded or failed. */
         CONNECTING,
         /** Writes them. */
         ATTACHED,
@@ -174,6 +174,7 @@ final class StreamWriter {
                 stats.failed(type, e);
                 if (current != null) {
                     end(stream, e, unattached);
+                    dropQueued();
                 }
             }
         }
@@ -295,7 +296,12 @@ final class StreamWriter {
 
     private void lose(Throwable cause) {
         if (current != null) {
-            end(current, cause, cause instanceof Reopening ? Phase.CONNECTING : unattached);
+            boolean isRenewal = cause instanceof Reopening;
+            end(current, cause, isRenewal ? Phase.CONNECTING : unattached);
+            if (!isRenewal) {
+                // The next stream may reach a new Raft process, which must not receive the backlog of the old one.
+                dropQueued();
+            }
             flusher.resume();
         }
     }

@@ -70,6 +70,7 @@ final class InboundUpload {
     private final long group;
     private final long term;
     private final long index;
+    private final int epoch;
     private final Path path;
     private final PartialFile file;
     private final SnapshotReceipt receipt;
@@ -80,6 +81,7 @@ final class InboundUpload {
     private Phase phase = Phase.LOADING;
     private String id = "";
     private long announced = -1;
+    private boolean inline;
     private long received;
 
     /** How many bytes may be written before the free space is looked at again. */
@@ -116,6 +118,7 @@ final class InboundUpload {
         group = offer.group();
         term = offer.term();
         index = offer.index();
+        epoch = sender.receiveEpoch();
         path = directory.pathOf(sender.id(), offer);
         directory.acquire(path);
         try {
@@ -195,6 +198,7 @@ final class InboundUpload {
             receipt.meter().retried(RetryReason.CONNECTION, "offered again at byte " + file.length());
         }
         announced = offer.length();
+        inline = offer.inline();
         directory.reserve(announced - file.length());
         // Without TLS, whoever knows the ID can write to the upload.
         id = UUID.randomUUID().toString();
@@ -312,8 +316,11 @@ final class InboundUpload {
         CompletionStage<Void> outcome;
         try {
             Message message = extract(charge, staged.file());
+            if (sender.receiveEpoch() != epoch) {
+                throw nodeDetached();
+            }
             sender.acceptSnapshot(message);
-            outcome = staged.deliver(new Envelope(sender.id(), group, message));
+            outcome = staged.deliver(new Envelope(sender.id(), group, message), inline);
         } catch (IOException | RuntimeException | Error e) {
             outcome = CompletableFuture.failedStage(e);
         }
@@ -385,6 +392,17 @@ final class InboundUpload {
         if (phase != Phase.COMPLETING) {
             end(lost(), false);
         }
+    }
+
+    /** Fails the upload if the Raft node that it was sent to has detached. Its file stays, so a new attempt can resume. */
+    void abortIfNodeDetached() {
+        if (phase != Phase.COMPLETING && sender.receiveEpoch() != epoch) {
+            end(refusalFor(nodeDetached()), false);
+        }
+    }
+
+    private static SnapshotRejectedException nodeDetached() {
+        return new SnapshotRejectedException(Refusal.NO_NODE, "the Raft node detached during the transfer");
     }
 
     private void fail(Throwable cause) {

@@ -54,8 +54,8 @@ public final class SnapshotSender {
         this.client = client;
     }
 
-    /** Does what {@code RaftTransport.sendSnapshot} says. */
-    public CompletionStage<Void> send(long group, Message message, SnapshotSource source) {
+    /** Implements {@code RaftTransport.sendSnapshot} or, if {@code inline}, {@code StreamControl.sendInlineSnapshot}. */
+    public CompletionStage<Boolean> send(long group, Message message, SnapshotSource source, boolean inline) {
         SourceReader data = new SourceReader(source, environment.executor());
         int ofGroup;
         int ofAll;
@@ -66,7 +66,7 @@ public final class SnapshotSender {
         }
         Job job;
         try {
-            job = new Job(message, data, peer.sendingSnapshot(group, message, ofGroup, ofAll));
+            job = new Job(message, data, inline, peer.sendingSnapshot(group, message, ofGroup, ofAll));
         } catch (RaftTransportException e) {
             unreserve(group);
             return unsent(source, e);
@@ -89,7 +89,7 @@ public final class SnapshotSender {
     }
 
     /** Closes the data of a snapshot that is not sent. */
-    public static CompletionStage<Void> unsent(SnapshotSource source, RaftTransportException cause) {
+    public static <T> CompletionStage<T> unsent(SnapshotSource source, RaftTransportException cause) {
         SourceReader.close(source);
         return CompletableFuture.failedStage(cause);
     }
@@ -111,13 +111,15 @@ public final class SnapshotSender {
         private final Message message;
         private final SourceReader data;
         private final SnapshotDelivery delivery;
-        private final CompletableFuture<Void> outcome = new CompletableFuture<>();
+        private final boolean inline;
+        private final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
 
         // Guarded by this.
         private @Nullable SnapshotTransfer transfer;
         private @Nullable RaftTransportException endCause;
 
-        Job(Message message, SourceReader data, SnapshotDelivery delivery) {
+        Job(Message message, SourceReader data, boolean inline, SnapshotDelivery delivery) {
+            this.inline = inline;
             this.message = message;
             this.data = data;
             this.delivery = delivery;
@@ -132,8 +134,10 @@ public final class SnapshotSender {
         @Override
         public void start() {
             if (peer.dialect() == Dialect.PUSH) {
-                run(() ->
-                        new SnapshotUpload(environment, peer, share, client, message, data, delivery, this::fallBack));
+                run(() -> new SnapshotUpload(
+                        environment, peer, share, client, message, data, inline, delivery, this::fallBack));
+            } else if (inline) {
+                withdraw();
             } else if (group() == Envelope.NO_GROUP) {
                 post();
             } else {
@@ -144,6 +148,10 @@ public final class SnapshotSender {
 
         /** The peer, or a proxy before it, takes no uploads. */
         private void fallBack(RaftTransportException cause) {
+            if (inline) {
+                withdraw();
+                return;
+            }
             String problem = "peer " + peer.id() + " takes no snapshot uploads (" + cause.getMessage() + ")";
             if (group() != Envelope.NO_GROUP || environment.config().checksums() == Checksums.ON) {
                 String need = group() == Envelope.NO_GROUP ? "checksums" : "groups";
@@ -154,6 +162,12 @@ public final class SnapshotSender {
                 LOG.warn("{}: sending one request, without checksums, compression or resuming", problem);
             }
             post();
+        }
+
+        private void withdraw() {
+            if (delivery.withdraw()) {
+                finish(() -> outcome.complete(false));
+            }
         }
 
         private void post() {
@@ -170,7 +184,10 @@ public final class SnapshotSender {
                 delivery.pickUrl();
                 adopt(way.get())
                         .send()
-                        .whenComplete((done, failure) -> finish(failure == null ? null : Failures.cause(failure)));
+                        .whenComplete((done, failure) -> finish(
+                                failure == null
+                                        ? () -> outcome.complete(true)
+                                        : () -> outcome.completeExceptionally(Failures.cause(failure))));
             } catch (RaftTransportException e) {
                 fail(e);
             } catch (RuntimeException | Error e) {
@@ -214,21 +231,17 @@ public final class SnapshotSender {
         /** Fails the snapshot while it has no transfer. */
         private void fail(RaftTransportException cause) {
             delivery.failed(cause);
-            finish(cause);
+            finish(() -> outcome.completeExceptionally(cause));
         }
 
-        private void finish(@Nullable Throwable failure) {
+        private void finish(Runnable completion) {
             // Not on this stack: a long queue of snapshots that all fail at once would overflow it.
             environment.executor().execute(() -> share.release(this));
             data.close(() -> {
                 if (underWay.remove(this)) {
                     unreserve(group());
                 }
-                if (failure == null) {
-                    outcome.complete(null);
-                } else {
-                    outcome.completeExceptionally(failure);
-                }
+                completion.run();
             });
         }
     }

@@ -84,6 +84,7 @@ final class SnapshotUpload implements SnapshotTransfer {
     private final SnapshotClient client;
     private final SnapshotMetadata metadata;
     private final SourceReader data;
+    private final boolean inline;
     private final SnapshotDelivery delivery;
     private final SnapshotMeter meter;
     private final Consumer<RaftTransportException> fallback;
@@ -141,6 +142,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             SnapshotClient client,
             Message message,
             SourceReader data,
+            boolean inline,
             SnapshotDelivery delivery,
             Consumer<RaftTransportException> fallback) {
         this.environment = environment;
@@ -150,6 +152,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         this.client = client;
         this.metadata = message.getSnapshot().getMetadata();
         this.data = data;
+        this.inline = inline;
         this.delivery = delivery;
         this.meter = delivery.meter();
         this.fallback = fallback;
@@ -216,7 +219,7 @@ final class SnapshotUpload implements SnapshotTransfer {
 
     private UploadRequest controlRequest() {
         if (phase == Phase.OFFER) {
-            return new Offer(delivery.group(), metadata.getTerm(), metadata.getIndex(), buffer.length());
+            return new Offer(delivery.group(), metadata.getTerm(), metadata.getIndex(), buffer.length(), inline);
         }
         if (phase == Phase.CANCEL) {
             return new Cancel(accepted().id());

@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.relay.InlineSnapshotReceiver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -65,8 +66,11 @@ public final class StagedSnapshot {
     /**
      * Gives the complete file to the receiver. Does not throw. {@link #discard} must follow when the stage completes.
      */
-    public CompletionStage<Void> deliver(Envelope snapshot) {
+    public CompletionStage<Void> deliver(Envelope snapshot, boolean inline) {
         try {
+            if (inline) {
+                return ((InlineSnapshotReceiver) receiver).receiveInline(snapshot, file);
+            }
             return Objects.requireNonNull(
                     receiver.receive(snapshot, file, this::process), "the receiver of snapshots returned null");
         } catch (IOException e) {

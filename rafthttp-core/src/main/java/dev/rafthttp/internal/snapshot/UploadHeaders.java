@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class UploadHeaders {
     /**
      * In an offer: the term and the index of the snapshot, in decimal, separated by a hyphen. Before them its group and
-     * a slash, if it has one.
+     * a slash, if it has one. {@code ;inline} follows if the data belongs in the message.
      */
     public static final String SNAPSHOT = "X-Rafthttp-Snapshot";
 
@@ -50,7 +51,8 @@ public final class UploadHeaders {
     public static final String FALSE = "?0";
 
     private static final Pattern NUMBER = Pattern.compile("\\d{1,15}");
-    private static final Pattern TERM_AND_INDEX = Pattern.compile("(?:([1-9]\\d{0,19})/)?(\\d{1,20})-(\\d{1,20})");
+    private static final Pattern TERM_AND_INDEX =
+            Pattern.compile("(?:([1-9]\\d{0,19})/)?(\\d{1,20})-(\\d{1,20})(;inline)?");
     private static final Pattern LOCATION = Pattern.compile(".*" + Protocol.UPLOADS_PATH + "/([A-Za-z0-9-]{1,64})");
     private static final Pattern MAX_APPEND_SIZE = member("max-append-size=(\\d{1,15})");
     private static final Pattern CRC32C = member("crc32c=:([A-Za-z0-9+/]{6})(?:==)?:");
@@ -74,7 +76,8 @@ public final class UploadHeaders {
 
     public static String snapshot(Offer offer) {
         String group = offer.group() == Envelope.NO_GROUP ? "" : Long.toUnsignedString(offer.group()) + "/";
-        return group + Long.toUnsignedString(offer.term()) + "-" + Long.toUnsignedString(offer.index());
+        return group + Long.toUnsignedString(offer.term()) + "-" + Long.toUnsignedString(offer.index())
+                + (offer.inline() ? ";inline" : "");
     }
 
     public static String location(String id) {
@@ -126,7 +129,11 @@ public final class UploadHeaders {
         try {
             long group = name.group(1) == null ? Envelope.NO_GROUP : Long.parseUnsignedLong(name.group(1));
             return new Offer(
-                    group, Long.parseUnsignedLong(name.group(2)), Long.parseUnsignedLong(name.group(3)), length);
+                    group,
+                    Long.parseUnsignedLong(name.group(2)),
+                    Long.parseUnsignedLong(name.group(3)),
+                    length,
+                    name.group(4) != null);
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(SNAPSHOT + " " + name.group() + ": expected " + expected, e);
         }

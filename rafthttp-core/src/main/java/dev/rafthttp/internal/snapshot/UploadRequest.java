@@ -34,8 +34,9 @@ public sealed interface UploadRequest {
      *
      * @param group of the snapshot, or {@link dev.rafthttp.Envelope#NO_GROUP}
      * @param length of the content in bytes; -1 if unknown
+     * @param inline whether the data is the message's own {@code snapshot.data}, rather than separate data
      */
-    record Offer(long group, long term, long index, long length) implements UploadRequest {}
+    record Offer(long group, long term, long index, long length, boolean inline) implements UploadRequest {}
 
     /** A request to an upload that an offer has begun. */
     sealed interface ToUpload extends UploadRequest {

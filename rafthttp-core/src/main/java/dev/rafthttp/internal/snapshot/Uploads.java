@@ -12,6 +12,7 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.spi.SnapshotReceiver;
+import dev.rafthttp.spi.relay.InlineSnapshotReceiver;
 import dev.rafthttp.support.LimitedExecutor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -147,6 +148,7 @@ public final class Uploads {
         }
         // The peer of such an upload has been removed, and perhaps added again.
         uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
+        uploads.forEach(InboundUpload::abortIfNodeDetached);
         if (request instanceof ToUpload named) {
             if (!knows(sender, named.id())) {
                 throw new SnapshotRejectedException(
@@ -164,6 +166,10 @@ public final class Uploads {
             throw new SnapshotRejectedException(
                     Refusal.INVALID_UPLOAD,
                     "it is" + LogText.ofGroup(offer.group()) + ", and this member takes no groups");
+        }
+        if (offer.inline() && !(receiver instanceof InlineSnapshotReceiver)) {
+            throw new SnapshotRejectedException(
+                    Refusal.NOT_FOUND, "this member does not accept uploads of inline data");
         }
         Path path = directory.pathOf(sender.id(), offer);
         Optional<InboundUpload> active =

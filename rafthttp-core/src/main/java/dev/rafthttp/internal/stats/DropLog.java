@@ -8,6 +8,7 @@ import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,11 +54,15 @@ final class DropLog {
         }
     }
 
-    /** Logs a message to the peer that is above a limit, with the option that sets it. */
-    void tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
-        String detail = ", the limit of member " + (isPeersLimit ? peer : local) + " is " + limit + " bytes";
-        String option = lane == Lane.PIPELINE ? " for a post" : " (--max-message-bytes, or maxMessageBytes in Java)";
-        dropped("to", lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, detail + option);
+    /** Logs a message to the peer that exceeds a size limit, and returns the explanation. */
+    String tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
+        String detail = ", the limit of member " + (isPeersLimit ? peer : local) + " is " + limit + " bytes"
+                + (lane == Lane.PIPELINE ? " for a post" : " (--max-message-bytes, or maxMessageBytes in Java)")
+                + (envelope.message().getType() == MessageType.MsgSnap
+                        ? "; send the snapshot data separately with sendSnapshot"
+                        : "");
+        dropped("to", lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, detail);
+        return "message of " + envelope.message().getSerializedSize() + " bytes is too large" + detail;
     }
 
     private void unreachable(Lane lane, long group, Message m, DropReason reason) {

@@ -147,13 +147,17 @@ public class PeerStats {
 
     /** A message to the peer is dropped. A group gets its own report, or all groups would take the peer for unreachable. */
     public void dropped(Lane lane, long group, Message m, DropReason reason) {
+        dropped(lane, group, m, reason, reason.label());
+    }
+
+    private void dropped(Lane lane, long group, Message m, DropReason reason, String cause) {
         boolean isInGroup = group != Envelope.NO_GROUP;
         counters(lane).dropped(reason);
         listeners.tell(each -> each.dropped(Direction.OUTBOUND, lane, group, m.getType(), reason));
         boolean isPostsEnd =
                 lane == Lane.PIPELINE && (reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE);
         if (m.getType() == MessageType.MsgSnap && !isPostsEnd) {
-            reportSnapshot(group, m, SnapshotStatus.FAILURE);
+            snapshotFailed(group, m, cause);
         }
         if (closed || reason == DropReason.PAUSED) {
             return;
@@ -173,8 +177,10 @@ public class PeerStats {
      * @param isPeersLimit whether the peer has stated the limit. If false, it is this member's
      */
     public void tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
-        dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE);
-        dropLog.tooLarge(lane, envelope, limit, isPeersLimit);
+        String cause = dropLog.tooLarge(lane, envelope, limit, isPeersLimit);
+        listeners.tell(
+                each -> each.tooLarge(envelope.group(), envelope.message().getType(), cause));
+        dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, cause);
     }
 
     /** The peer has dropped messages of a group from its backlog, and has counted them itself. */
@@ -182,9 +188,23 @@ public class PeerStats {
         reports.dropped(peer, group, DropReason.BACKLOG_FULL);
     }
 
-    /** Tells Raft how the sending of a MsgSnap has ended. */
-    public void reportSnapshot(long group, Message m, SnapshotStatus status) {
-        reports.snapshot(new Envelope(peer, group, m), status);
+    /** The peer has rejected messages from a stream. It counts them itself. */
+    public void rejectedByPeer() {
+        if (!closed) {
+            outage.lost();
+        }
+    }
+
+    /** Reports to Raft that the peer has received a MsgSnap. */
+    public void snapshotDelivered(long group, Message m) {
+        listeners.tell(each -> each.snapshotReported(group, Optional.empty()));
+        reports.snapshot(new Envelope(peer, group, m), SnapshotStatus.FINISH);
+    }
+
+    /** Reports to Raft that sending a MsgSnap has failed. */
+    public void snapshotFailed(long group, Message m, String cause) {
+        listeners.tell(each -> each.snapshotReported(group, Optional.of(cause)));
+        reports.snapshot(new Envelope(peer, group, m), SnapshotStatus.FAILURE);
     }
 
     // Streams to the peer.
@@ -288,7 +308,7 @@ public class PeerStats {
         activity.posted();
         outageEnded();
         if (m.getType() == MessageType.MsgSnap) {
-            reportSnapshot(group, m, SnapshotStatus.FINISH);
+            snapshotDelivered(group, m);
         }
     }
 
@@ -329,7 +349,7 @@ public class PeerStats {
         failure(Lane.PIPELINE, cause);
         activity.postFailed();
         if (m.getType() == MessageType.MsgSnap) {
-            reportSnapshot(group, m, SnapshotStatus.FAILURE);
+            snapshotFailed(group, m, Failures.brief(cause));
         }
         if (!closed && group == Envelope.NO_GROUP) {
             outage.lost();
@@ -348,6 +368,11 @@ public class PeerStats {
     public void snapshotEnded(SnapshotMeter meter, boolean succeeded, long bytes, long tookNanos) {
         snapshots.remove(meter);
         listeners.tell(each -> each.snapshotEnded(meter.direction(), succeeded, bytes, tookNanos));
+    }
+
+    /** Forgets a snapshot transfer that never started. */
+    public void snapshotWithdrawn(SnapshotMeter meter) {
+        snapshots.remove(meter);
     }
 
     void snapshotProgress(SnapshotMeter meter) {
@@ -379,7 +404,7 @@ public class PeerStats {
         counters(lane).dropped(reason);
         listeners.tell(each -> each.dropped(Direction.INBOUND, lane, group, m.getType(), reason));
         switch (reason) {
-            case PAUSED, CLOSED -> {}
+            case PAUSED, CLOSED, NO_NODE -> {}
             case PROPOSALS_FULL, BACKLOG_FULL -> dropLog.received(lane, group, m, reason);
             default -> {
                 if (lane != Lane.PIPELINE) {

@@ -4,12 +4,10 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Scheduler;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Tells Raft that a peer is unreachable. It does so at the beginning of an outage, and again when messages are dropped
- * or in doubt during the outage, but never more than once per second. A failed dial alone is not reported again. Any
- * thread.
+ * Reports an unreachable peer to Raft: at the start of an outage, and whenever messages are dropped or in doubt. Reports
+ * are at least a second apart; a loss within that second is reported when it ends. Thread-safe.
  */
 final class UnreachableReporter {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -18,8 +16,12 @@ final class UnreachableReporter {
     private final MemberId peer;
     private final Runnable reported;
     private final RaftReports reports;
-    private final AtomicBoolean underWay = new AtomicBoolean();
-    private final AtomicLong quietUntil;
+    private final AtomicBoolean inOutage = new AtomicBoolean();
+
+    /** Whether a report is scheduled or about to be made. The thread that sets it owns {@link #nextReportNanos}. */
+    private final AtomicBoolean pending = new AtomicBoolean();
+
+    private long nextReportNanos;
     private volatile boolean closed;
 
     UnreachableReporter(Scheduler scheduler, MemberId peer, Runnable reported, RaftReports reports) {
@@ -27,56 +29,45 @@ final class UnreachableReporter {
         this.reports = reports;
         this.peer = peer;
         this.reported = reported;
-        this.quietUntil = new AtomicLong(scheduler.nanoTime());
+        this.nextReportNanos = scheduler.nanoTime();
     }
 
-    /** A dial failed. No message is lost by that, so it is reported only if it begins an outage. */
+    /** Records a failed dial. It loses no message, so it is reported only if it starts an outage. */
     void dialFailed() {
-        if (begins()) {
-            report(true);
+        if (!inOutage.get()) {
+            lost();
         }
     }
 
-    /** A message was dropped, or is in doubt after its stream or post failed. */
+    /** Records a message that was dropped or is in doubt. */
     void lost() {
-        report(begins());
-    }
-
-    private boolean begins() {
-        return !underWay.get() && underWay.compareAndSet(false, true);
-    }
-
-    private void report(boolean begins) {
-        if (!reportUnlessQuiet() && begins) {
-            // The last report was less than a second ago. This outage is reported when the second is over.
-            scheduler.schedule(this::reportLate, quietUntil.get() - scheduler.nanoTime());
+        inOutage.set(true);
+        if (!pending.get() && pending.compareAndSet(false, true)) {
+            long delay = nextReportNanos - scheduler.nanoTime();
+            if (delay > 0) {
+                scheduler.schedule(this::report, delay);
+            } else {
+                report();
+            }
         }
     }
 
-    /** The peer can be reached again. The next failure begins a new outage. */
+    /** Ends the outage. The next failure starts a new one. */
     void ended() {
-        underWay.set(false);
+        inOutage.set(false);
     }
 
-    /** The peer has been removed. Raft is not told of its last outage any more. */
+    /** Suppresses further reports, because the peer has been removed. */
     void close() {
         closed = true;
     }
 
-    private void reportLate() {
+    private void report() {
+        nextReportNanos = scheduler.nanoTime() + INTERVAL_NANOS;
+        pending.set(false);
         if (!closed) {
-            reportUnlessQuiet();
-        }
-    }
-
-    private boolean reportUnlessQuiet() {
-        long now = scheduler.nanoTime();
-        long until = quietUntil.get();
-        boolean isDue = now - until >= 0 && quietUntil.compareAndSet(until, now + INTERVAL_NANOS);
-        if (isDue) {
             reported.run();
             reports.unreachable(peer);
         }
-        return isDue;
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.spi.relay;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
 import java.util.concurrent.CompletionStage;
@@ -53,6 +54,27 @@ public interface StreamControl {
      *     is the {@link RefusalResponse}
      */
     CompletionStage<Void> post(Envelope envelope, Runnable writing);
+
+    /**
+     * Makes this member look dead to those who send to it, because its Raft node is gone. Closes all inbound streams,
+     * discards received messages that Raft has not been given, and fails arriving snapshots. Until {@link
+     * #startReceiving}, peers' requests get status 503. Sending is not affected.
+     *
+     * <p>The caller must serialize calls of this method and {@link #startReceiving}.
+     */
+    void stopReceiving();
+
+    /** Accepts messages again after {@link #stopReceiving}. */
+    void startReceiving();
+
+    /**
+     * Sends a MsgSnap whose {@code snapshot.data} is too large for memory as a resumable upload. The peer needs an
+     * {@link InlineSnapshotReceiver}. Otherwise like {@code RaftTransport.sendSnapshot}.
+     *
+     * @param snapshot the message without its data
+     * @return completes with false if the peer does not support this. Then nothing was sent, counted or reported
+     */
+    CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data);
 
     /** Closes a stream, or stops dialling it. Does nothing if there is none. */
     void close(MemberId peer, StreamType type, Direction direction, Throwable cause);

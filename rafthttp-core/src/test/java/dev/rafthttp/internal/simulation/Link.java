@@ -74,7 +74,10 @@ final class Link implements PeerListener {
     CompletionStage<Void> sendSnapshot(Message message, SnapshotSource data) {
         offered(message);
         snapshotsUnderWay++;
-        return snapshots.send(0, message, data).whenComplete((done, failure) -> snapshotsUnderWay--);
+        return snapshots
+                .send(0, message, data, false)
+                .thenAccept(sent -> {})
+                .whenComplete((done, failure) -> snapshotsUnderWay--);
     }
 
     /** Sends a message, or queues it for the next flush. */

@@ -100,7 +100,9 @@ class SnapshotUploadTest {
     }
 
     private CompletableFuture<Void> send(long index, SnapshotSource data) {
-        return sender.send(0, UploadFixture.message(index), data).toCompletableFuture();
+        return sender.send(0, UploadFixture.message(index), data, false)
+                .thenAccept(sent -> {})
+                .toCompletableFuture();
     }
 
     private CompletableFuture<Void> send(long index, ByteString data) {
@@ -124,7 +126,7 @@ class SnapshotUploadTest {
     /** Leaves a file as an earlier try would. */
     private Path leave(long index, ByteString data) throws IOException {
         Path file = new StagingDirectory(receiver.store)
-                .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1));
+                .pathOf(receiver.sender.id(), new UploadRequest.Offer(0, 0, index, -1, false));
         return Files.write(file, data.toByteArray());
     }
 
@@ -200,7 +202,7 @@ class SnapshotUploadTest {
     @Test
     void shouldTakeASnapshotWhenEarlierProcessesOfItsSenderHaveAbandonedAllSlots() {
         for (int index = 10; index < 10 + Peer.MAX_SNAPSHOTS; index++) {
-            receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, -1), response -> {});
+            receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, -1, false), response -> {});
         }
 
         CompletableFuture<Void> outcome = send(1, data(1, 100));

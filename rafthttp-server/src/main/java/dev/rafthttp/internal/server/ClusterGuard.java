@@ -255,6 +255,13 @@ final class ClusterGuard {
         }
     }
 
+    /** Rejects a request that carries messages while no Raft node is attached. */
+    static void checkReceiving(Peer peer) throws RefusedException {
+        if (!peer.isReceiving()) {
+            throw new RefusedException(Refusal.NO_NODE, "no Raft node is attached");
+        }
+    }
+
     /** Rejects a stream or post without checksums if they are required. A relay's etcd side cannot have any. */
     void checkChecksums(Peer peer, boolean hasChecksums) throws RefusedException {
         if (!hasChecksums && config.checksums() == Checksums.ON && peer.dialect() == Dialect.PUSH) {
@@ -322,6 +329,7 @@ final class ClusterGuard {
         Optional<Peer> sender = postSender(request);
         if (sender.isPresent()) {
             checkConnectionLimit(sender.get(), request);
+            checkReceiving(sender.get());
         }
         checkNotEncoded(request);
         return sender;
@@ -406,6 +414,7 @@ final class ClusterGuard {
                             + Long.toHexString(m.getTo()) + " came to member " + config.memberId() + ": "
                             + refused.label());
         }
+        checkReceiving(sender);
         return sender;
     }
 
@@ -446,7 +455,8 @@ final class ClusterGuard {
     void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         Refusal refusal = refused.refusal();
-        LogLimiter limiter = logs.get(refusal);
+        // The sidecar logs once that its node has detached.
+        LogLimiter limiter = refusal == Refusal.NO_NODE ? null : logs.get(refusal);
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
             LOG.atLevel(refused.isOfNextHop() ? environment.outageLevel() : Level.WARN)

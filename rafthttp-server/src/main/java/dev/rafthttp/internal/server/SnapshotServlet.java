@@ -129,7 +129,7 @@ final class SnapshotServlet extends HttpServlet {
             body.reportTo(receipt.meter()::add);
             taken = forwarder.isPresent()
                     ? forward(forwarder.get(), snapshot, body, request.getContentLengthLong())
-                    : store(snapshot, body, sender, request);
+                    : store(snapshot, body, peer, sender, request);
         } catch (RefusedException | RuntimeException | Error e) {
             receipt.failed(body.bytes());
             throw e;
@@ -145,14 +145,18 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     private CompletionStage<Void> store(
-            Envelope snapshot, SnapshotBody body, Optional<Peer> sender, HttpServletRequest request)
+            Envelope snapshot, SnapshotBody body, Peer peer, Optional<Peer> sender, HttpServletRequest request)
             throws RefusedException {
+        int epoch = peer.receiveEpoch();
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
             write(body, snapshot.peer(), staged);
             // The sender may have been removed, or have moved, while its data arrived.
             guard.checkSnapshot(snapshot.message(), sender, request);
-            return staged.deliver(snapshot).whenComplete((done, failure) -> staged.discard());
+            if (peer.receiveEpoch() != epoch) {
+                throw new RefusedException(Refusal.NO_NODE, "the Raft node detached during the transfer");
+            }
+            return staged.deliver(snapshot, false).whenComplete((done, failure) -> staged.discard());
         } catch (RefusedException | RuntimeException | Error e) {
             staged.discard();
             throw e;

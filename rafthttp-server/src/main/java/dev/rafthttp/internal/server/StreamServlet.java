@@ -73,6 +73,9 @@ final class StreamServlet extends HttpServlet {
                 new Echo(exchange, Exchanges.body(request), environment.executor()).start();
                 return;
             }
+            if (spec.direction == Direction.INBOUND) {
+                ClusterGuard.checkReceiving(peer);
+            }
             BatchPost.Headers batch = path.startsWith(Protocol.BATCH_PATH) ? BatchPost.Headers.of(request) : null;
             if (batch != null && continues(peer, spec.type, batch, request)) {
                 return;

@@ -66,6 +66,7 @@ final class UploadServlet extends HttpServlet {
             guard.checkCluster(request);
             Peer sender = guard.uploadSender(request);
             guard.checkConnectionLimit(sender, request);
+            ClusterGuard.checkReceiving(sender);
             if (!isCompressed(request)) {
                 ClusterGuard.checkNotEncoded(request);
             }

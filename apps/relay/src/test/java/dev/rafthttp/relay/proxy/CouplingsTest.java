@@ -68,6 +68,21 @@ class CouplingsTest {
         }
 
         @Override
+        public void stopReceiving() {
+            throw new AssertionError("a relay has no node");
+        }
+
+        @Override
+        public void startReceiving() {
+            throw new AssertionError("a relay has no node");
+        }
+
+        @Override
+        public CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data) {
+            throw new AssertionError("a relay has no node");
+        }
+
+        @Override
         public boolean enqueue(Envelope envelope) {
             throw new AssertionError("a relay has no groups");
         }
