@@ -24,9 +24,9 @@ paths:
       description: |
         Each message is sent as soon as it has arrived completely. The response comes at the end of the body.
 
-        A message is dropped when its lane is full or when there is no way to its peer. It is counted, and reported as an
-        `unreachable` event; Raft allows for that. A message that breaks a rule, or whose peer is not known, is dropped too. It is
-        counted by reason in the status, and reported as a `message-dropped` event. Bytes that are not a message end the body.
+        A message that is oversized, malformed, invalid or cannot be queued is dropped, and the request continues. Every drop is
+        reported by an `unreachable`, `groups-dropped` or `snapshot-status` event. If the message itself was the cause, a
+        `message-dropped` event explains it. A MsgSnap frame can have any size. Only a framing error ends the body.
 
         In JSON the body is one object per message, with only white space between them, for example one per line.
       requestBody:
@@ -50,16 +50,40 @@ paths:
         "413": {$ref: "#/components/responses/RefusedMessages"}
         "415": {$ref: "#/components/responses/RefusedMessages"}
         "503": {$ref: "#/components/responses/RefusedMessages"}
+        "507": {$ref: "#/components/responses/RefusedMessages"}
         default: {$ref: "#/components/responses/Rejected"}
     get:
       operationId: readMessages
       summary: Read received messages, for as long as the connection lasts.
       description: |
-        There is one reader at a time. When a newer reader connects, the response to the older one ends. While there is no reader,
-        4,096 messages or 64 MiB (less in a small heap) wait; then backpressure applies to the peers.
+        The node is attached while this response lasts. A newer reader ends the previous response. When a response ends, all
+        messages that wait for it are discarded, and until the next reader arrives peers see this member as unreachable.
+      parameters:
+        - name: snapshot-data
+          in: query
+          description: Delivers separate snapshot data as `snapshot.data`, if the MsgSnap has no data of its own.
+          schema:
+            enum: [inline]
       responses:
         "200":
           description: Messages as they arrive, as frames or, with `Accept` of JSON, as objects, one per line.
+          content:
+            application/octet-stream:
+              schema: {$ref: "#/components/schemas/Frames"}
+            application/json:
+              schema: {$ref: "#/components/schemas/Message"}
+        "400": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        default: {$ref: "#/components/responses/Rejected"}
+  /v1/messages/snapshots:
+    get:
+      operationId: readSnapshotMessages
+      summary: Read received snapshots on their own connection, so that they delay no heartbeat.
+      description: Optional. It requires an open `GET /v1/messages`, and ends with it.
+      responses:
+        "200":
+          description: Messages of type MsgSnap, in the formats of `GET /v1/messages`.
           content:
             application/octet-stream:
               schema: {$ref: "#/components/schemas/Frames"}
@@ -167,7 +191,6 @@ paths:
         "204":
           description: The member is removed now, or was removed before.
         "400": {$ref: "#/components/responses/Error"}
-        "409": {$ref: "#/components/responses/ImpossiblePeer"}
         "500": {$ref: "#/components/responses/Error"}
         default: {$ref: "#/components/responses/Rejected"}
   /v1/snapshots:
@@ -676,7 +699,9 @@ components:
     Frames:
       description: |
         Frames. Each is a big-endian u64 length, and that many bytes of raftpb.Message. In a group there is a header before the
-        length: the 8 bytes `ENVELOPE`, a u64 group and a u64 member, which mean what they do in `Message`.
+        length: the 8 bytes `ENVELOPE`, a u64 group and a u64 member, which mean what they do in `Message`. A received MsgSnap
+        with separate data starts with the 8 bytes `SEPARATE` and the u64 size of that data. The 8 bytes `OVERFLOW`, a u64 group and
+        a u64 member report that the node has dropped messages from that group.
       type: string
       format: binary
     Message:
@@ -691,6 +716,10 @@ components:
           $ref: "#/components/schemas/Uint64"
         member:
           description: In a group, the member that it goes to (absent or 0 for `to`), or that has sent it.
+          $ref: "#/components/schemas/Uint64"
+        separateDataBytes:
+          description: Only in a received MsgSnap whose data is at `/v1/snapshots`. The size of that data.
+          readOnly: true
           $ref: "#/components/schemas/Uint64"
         type:
           description: The name, or the number if there is no name.
@@ -1094,11 +1123,15 @@ components:
             time: {$ref: "#/components/schemas/Time"}
         - title: message-dropped
           type: object
-          required: [reason, messages, total, type, from, to, time]
+          required: [reason, messages, total, type, from, to, error, time]
           additionalProperties: false
           properties:
             reason:
-              enum: [from_mismatch, from_removed, local_type, unknown_peer]
+              description: Such as `too_large`, `malformed`, `from_mismatch` or `unknown_peer`.
+              type: string
+            error:
+              description: Why the last such message was dropped.
+              type: string
             messages:
               description: The number of such messages since the previous event.
               type: integer
@@ -1141,6 +1174,9 @@ components:
             peer: {$ref: "#/components/schemas/Id"}
             status:
               enum: [finish, failure]
+            error:
+              description: The cause of a failure.
+              type: string
             group: {$ref: "#/components/schemas/Group"}
             replica:
               description: In a group, the `to` of the MsgSnap.
@@ -1288,7 +1324,7 @@ components:
           type: string
         node:
           type: object
-          required: [attached, waitingMessages, backpressured, taken, inDoubt, rejected, dropped]
+          required: [attached, waitingMessages, backpressured, taken, inDoubt, rejected, discarded, dropped]
           additionalProperties: false
           properties:
             attached:
@@ -1300,8 +1336,11 @@ components:
             rejected:
               description: Messages dropped because their post to the node failed.
               $ref: "#/components/schemas/Count"
+            discarded:
+              description: Messages that were still queued when their node detached.
+              $ref: "#/components/schemas/Count"
             dropped:
-              description: The node's messages that break a rule, or whose peer is not known, by reason.
+              description: The node's messages that were oversized, malformed, invalid or for an unknown peer, by reason.
               $ref: "#/components/schemas/Counts"
         refused:
           description: |

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar;
 
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.sidecar.messages.NodeInbox;
+import dev.rafthttp.sidecar.messages.NodeAttachment;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.snapshots.OutgoingSnapshots;
 import java.time.Duration;
@@ -20,14 +20,14 @@ final class Drain {
     private static final Duration MIN_FLUSH = Duration.ofSeconds(1);
 
     private final RaftTransport transport;
-    private final NodeInbox inbox;
+    private final NodeAttachment attachment;
     private final NodeLink link;
     private final OutgoingSnapshots snapshots;
     private OptionalLong beganNanos = OptionalLong.empty();
 
-    Drain(RaftTransport transport, NodeInbox inbox, NodeLink link, OutgoingSnapshots snapshots) {
+    Drain(RaftTransport transport, NodeAttachment attachment, NodeLink link, OutgoingSnapshots snapshots) {
         this.transport = transport;
-        this.inbox = inbox;
+        this.attachment = attachment;
         this.link = link;
         this.snapshots = snapshots;
     }
@@ -52,7 +52,7 @@ final class Drain {
                             "{} messages and {} snapshots to peers and {} messages to the node are given up",
                             toPeers(),
                             snapshots.inFlight(),
-                            inbox.size());
+                            attachment.status().messages());
                     snapshots.giveUp();
                     return;
                 }
@@ -64,8 +64,7 @@ final class Drain {
     }
 
     private boolean isDone() {
-        // Without an attached node, nobody would take the messages in the inbox, and waiting for them has no use.
-        boolean toNode = !link.isAttached() || (inbox.size() == 0 && link.isIdle());
+        boolean toNode = !attachment.isAttached() || (attachment.status().messages() == 0 && link.isIdle());
         return toNode && toPeers() == 0 && snapshots.inFlight() == 0;
     }
 

@@ -2,57 +2,57 @@ package dev.rafthttp.sidecar;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.admin.api.Instruments;
-import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.sidecar.messages.DroppedGroups;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.messages.DropReports;
 import dev.rafthttp.sidecar.messages.NodeEvents;
+import dev.rafthttp.sidecar.messages.SendFailures;
+import dev.rafthttp.sidecar.messages.UnsentMessages;
+import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/**
- * Represents the node towards the transport: gives messages to the node's inbox, and reports into its events. Any
- * thread.
- */
-public final class NodeCallback implements RaftCallback {
-    private final Function<Envelope, CompletionStage<Void>> node;
+/** Represents the node to the transport: passes messages to the attached node, and reports to its events. Thread-safe. */
+final class NodeCallback implements RaftCallback, TransportListener {
+    private final MemberId member;
     private final Set<MemberId> removed;
     private final NodeEvents events;
-    private final DroppedGroups dropped;
-    private final Instruments instruments;
-    private final MemberId member;
+    private final DropReports drops;
+    private final UnsentMessages unsent;
+    private final SendFailures failures;
+    private final Function<Envelope, CompletionStage<Void>> node;
 
     /**
-     * @param node takes each message, with the peer that sent it
-     * @param instruments are shown each message
      * @param member the node's own ID
+     * @param node receives each message
      */
-    public NodeCallback(
-            Function<Envelope, CompletionStage<Void>> node,
+    NodeCallback(
+            MemberId member,
             Set<MemberId> removed,
             NodeEvents events,
-            DroppedGroups dropped,
-            Instruments instruments,
-            MemberId member) {
-        this.node = node;
+            DropReports drops,
+            UnsentMessages unsent,
+            SendFailures failures,
+            Function<Envelope, CompletionStage<Void>> node) {
+        this.member = member;
         this.removed = removed;
         this.events = events;
-        this.dropped = dropped;
-        this.instruments = instruments;
-        this.member = member;
+        this.drops = drops;
+        this.unsent = unsent;
+        this.failures = failures;
+        this.node = node;
     }
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        instruments.tap().saw(RoutedMessage.receivedBy(member, envelope));
-        instruments.raft().saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
         return node.apply(envelope);
     }
 
@@ -73,12 +73,16 @@ public final class NodeCallback implements RaftCallback {
 
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-        events.snapshot(snapshot, status);
+        events.snapshot(
+                snapshot,
+                status,
+                failures.snapshotFailure(snapshot.peer(), snapshot.group())
+                        .filter(any -> status == SnapshotStatus.FAILURE));
     }
 
     @Override
     public void reportDropped(MemberId peer, long group, DropReason reason) {
-        dropped.add(peer, group, reason);
+        drops.add(peer, group, reason);
     }
 
     @Override
@@ -86,17 +90,24 @@ public final class NodeCallback implements RaftCallback {
         events.removed(cause);
     }
 
-    /** The metrics through which the transport reports which peers are active, and that an error has ended an exchange. */
-    public TransportListener metrics() {
-        return new TransportListener() {
+    @Override
+    public PeerListener forPeer(MemberId peer) {
+        return new PeerListener() {
             @Override
-            public PeerListener forPeer(MemberId peer) {
-                return new PeerListener() {
-                    @Override
-                    public void active(boolean active) {
-                        events.active(peer, active);
-                    }
-                };
+            public void active(boolean active) {
+                events.active(peer, active);
+            }
+
+            @Override
+            public void tooLarge(long group, MessageType type, String error) {
+                unsent.explain(DropReason.TOO_LARGE, type, member, peer, group, error);
+            }
+
+            @Override
+            public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+                if (direction == Direction.OUTBOUND && reason == DropReason.GROUPS_UNSUPPORTED) {
+                    unsent.explain(reason, type, member, peer, group, "peer " + peer + " does not support groups");
+                }
             }
         };
     }

@@ -1,6 +1,5 @@
 package dev.rafthttp.sidecar;
 
-import dev.rafthttp.Envelope;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.UrlHost;
@@ -9,29 +8,29 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Service;
-import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.ServiceThreads;
-import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
-import dev.rafthttp.sidecar.messages.DroppedGroups;
+import dev.rafthttp.sidecar.messages.DropReports;
 import dev.rafthttp.sidecar.messages.MessagesApi;
+import dev.rafthttp.sidecar.messages.NodeAttachment;
 import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.sidecar.messages.NodeInbox;
 import dev.rafthttp.sidecar.messages.NodeLink;
-import dev.rafthttp.sidecar.messages.NodePath;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecar.messages.Readers;
+import dev.rafthttp.sidecar.messages.SendFailures;
+import dev.rafthttp.sidecar.messages.SuspensionDetector;
+import dev.rafthttp.sidecar.messages.UnsentMessages;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecar.peers.PeersApi;
+import dev.rafthttp.sidecar.snapshots.IncomingSnapshots;
 import dev.rafthttp.sidecar.snapshots.OutgoingSnapshots;
 import dev.rafthttp.sidecar.snapshots.ReceivedSnapshots;
 import dev.rafthttp.sidecar.snapshots.SnapshotEvents;
 import dev.rafthttp.sidecar.snapshots.SnapshotsApi;
 import dev.rafthttp.sidecar.snapshots.SourceDirectory;
 import dev.rafthttp.sidecar.status.NodeStatus;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
@@ -39,9 +38,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.server.Handler;
@@ -59,7 +56,9 @@ public final class Sidecar implements Service {
     private final SidecarOptions options;
     private final ServiceThreads threads = ServiceThreads.named("sidecar");
     private final Directories folders;
-    private final NodeInbox inbox;
+    private final NodeAttachment attachment;
+    private final SuspensionDetector suspension;
+    private final Incoming incoming;
     private final Instruments instruments;
     private final ReceivedSnapshots snapshotStore;
     private final Peers peers;
@@ -86,24 +85,31 @@ public final class Sidecar implements Service {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
         HeapLimits limits = options.transport().limits();
-        inbox = new NodeInbox(limits.queueBytes(), this::backlogFull);
+
         folders = new Directories("the sidecar of member " + options.member());
         instruments = Instruments.of(options.experiment(), Optional.of(options.member()));
         NodeEvents nodeEvents = new NodeEvents(instruments.events(), options.member(), cluster.names());
         Set<MemberId> removed = ConcurrentHashMap.newKeySet();
+        DropReports drops = new DropReports(nodeEvents, this::later);
+        SendFailures failures = new SendFailures(System::nanoTime);
+        UnsentMessages unsent = new UnsentMessages(nodeEvents, drops, failures, this::later);
         NodeCallback node = new NodeCallback(
-                instruments.faults().map(this::deliverWith).orElse(inbox::put),
+                options.member(),
                 removed,
                 nodeEvents,
-                new DroppedGroups(nodeEvents, this::later),
-                instruments,
-                options.member());
+                drops,
+                unsent,
+                failures,
+                envelope -> incoming().process(envelope));
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
                 folders.take(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()),
                 options.storage().snapshotQuota()));
         snapshotStore = new ReceivedSnapshots(files);
         SnapshotEvents progress = new SnapshotEvents(nodeEvents);
-        transport = orReleased(() -> transport(node, progress));
+        transport = orReleased(() -> transport(node, progress, failures));
+        attachment = new NodeAttachment(transport.streams(), limits.queueBytes());
+        suspension = new SuspensionDetector(System::nanoTime, () -> attachment.detach("the sidecar was suspended"));
+        incoming = new Incoming(options.member(), instruments, transport.streams(), attachment, suspension);
         peers = orReleased(() -> new Peers(
                 transport,
                 options.member(),
@@ -114,43 +120,46 @@ public final class Sidecar implements Service {
                 cluster.peers(),
                 folders.take(Directories.STATE_DIR, options.storage().stateDir())));
         outgoing = new Outgoing(
-                options.member(), peers, transport.streams(), nodeEvents, instruments, limits.receiveBytes());
+                options.member(), peers, transport.streams(), unsent, suspension, instruments, limits.receiveBytes());
         link = options.callback()
-                .<NodeLink>map(to -> new CallbackPoster(to.url(), options.api().token(), to.trustedCa(), inbox))
-                .orElseGet(() -> new Readers(inbox));
+                .<NodeLink>map(to -> new CallbackPoster(to.url(), options.api().token(), to.trustedCa(), attachment))
+                .orElseGet(() -> new Readers(attachment));
         OutgoingSnapshots snapshots = new OutgoingSnapshots(
                 transport,
+                transport.streams(),
                 outgoing,
                 progress,
                 files,
                 new SourceDirectory(options.snapshotSourceDir()),
-                ApiSettings.MAX_CONNECTIONS / 2);
-        drain = new Drain(transport, inbox, link, snapshots);
-        NodeStatus status = new NodeStatus(transport, inbox, link, outgoing, instruments, cluster.names());
+                ApiSettings.MAX_CONNECTIONS / 2,
+                limits.postBytes(),
+                threads.pool());
+        drain = new Drain(transport, attachment, link, snapshots);
+        NodeStatus status = new NodeStatus(
+                transport,
+                attachment,
+                link,
+                outgoing,
+                instruments,
+                cluster.names(),
+                diagnosis -> failures.addTo(diagnosis, limits.queueBytes()));
         Handler endpoints = new Handler.Sequence(
-                new MessagesApi(outgoing, link),
+                new MessagesApi(outgoing, snapshots, link),
                 new PeersApi(peers, cluster.dialect()),
                 new SnapshotsApi(snapshots, snapshotStore, SNAPSHOT_MAX_AGE));
         api = new AdminApi(options.api(), instruments, status, cluster.version(), endpoints, around, threads);
     }
 
-    private Function<Envelope, CompletionStage<Void>> deliverWith(FaultInjector faults) {
-        return envelope -> {
-            RoutedMessage routed = RoutedMessage.receivedBy(options.member(), envelope);
-            return faults.pass(
-                    routed, new NodePath(transport.streams(), Direction.INBOUND, routed, () -> inbox.put(envelope)));
-        };
-    }
-
-    private void backlogFull(Envelope received) {
-        transport.streams().backlogFull(received);
+    /** The transport and {@link Incoming} refer to each other, so the transport looks it up once it runs. */
+    private Incoming incoming() {
+        return incoming;
     }
 
     private void later(Runnable task, long delayMillis) {
         api.schedule(task, delayMillis);
     }
 
-    private JettyRaftTransport transport(NodeCallback node, SnapshotEvents progress) {
+    private JettyRaftTransport transport(NodeCallback node, SnapshotEvents progress, SendFailures failures) {
         SidecarOptions.Cluster cluster = options.cluster();
         JettyRaftTransport.Builder builder = options.transport()
                 .builder(options.member(), cluster.id())
@@ -162,10 +171,11 @@ public final class Sidecar implements Service {
                 .eventLoop(threads.loop())
                 .closeTimeout(options.grace())
                 .listener(instruments.metrics().of(options.member()))
-                .listener(node.metrics())
+                .listener(node)
+                .listener(failures)
                 .listener(instruments.raft().linksOf(options.member()))
                 .listener(progress)
-                .snapshots(snapshotStore);
+                .snapshots(new IncomingSnapshots(snapshotStore, this::incoming));
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
@@ -190,6 +200,7 @@ public final class Sidecar implements Service {
         }
         link.start();
         api.start();
+        suspension.start(this::later);
         folders.keep();
         SidecarOptions.Cluster cluster = options.cluster();
         LOG.info(
@@ -221,7 +232,7 @@ public final class Sidecar implements Service {
     /** A node that has exited may have left its last messages in a post that is not read to its end yet. */
     @Override
     public boolean isAttached() {
-        return link.isAttached() || outgoing.hasOpenPosts();
+        return attachment.isAttached() || outgoing.hasOpenPosts();
     }
 
     @Override
@@ -229,13 +240,9 @@ public final class Sidecar implements Service {
         return options.grace();
     }
 
-    NodeInbox inbox() {
-        return inbox;
-    }
-
     /** How many messages have been handed to the node. */
     public long handedOver() {
-        return inbox.status().taken();
+        return attachment.status().taken();
     }
 
     /**
@@ -257,7 +264,7 @@ public final class Sidecar implements Service {
     }
 
     private void end() {
-        inbox.close();
+        attachment.close();
         link.close();
         api.detach();
         transport.close();

@@ -193,7 +193,12 @@ class ApiDocumentTest extends SidecarFixture {
         assertThat(exercise("head /v1/messages", "/v1/messages")).isEqualTo(200);
         assertThat(exercise("get /v1/messages", "/v1/messages", frames, new byte[0], "Accept", "text/plain"))
                 .isEqualTo(406);
+        assertThat(exercise("get /v1/messages", "/v1/messages?snapshot-data=x")).isEqualTo(400);
+        assertThat(exercise("get /v1/messages/snapshots", "/v1/messages/snapshots"))
+                .isEqualTo(409);
         assertThat(exercise("get /v1/messages", "/v1/messages")).isEqualTo(200);
+        assertThat(exercise("get /v1/messages/snapshots", "/v1/messages/snapshots"))
+                .isEqualTo(200);
         assertThat(exercise("get /readyz", "/readyz")).isEqualTo(200);
         assertThat(exercise("get /healthz", "/healthz")).isEqualTo(200);
         assertThat(exercise("get /v1/status", "/v1/status")).isEqualTo(200);
@@ -236,8 +241,12 @@ class ApiDocumentTest extends SidecarFixture {
                 .isEqualTo(409);
         assertThat(exercise("put /v1/peers/{id}", "/v1/peers/a", json, utf8("{\"urls\":[\"http://127.0.0.1:9\"]}")))
                 .isEqualTo(409);
-        assertThat(exercise("delete /v1/peers/{id}", "/v1/peers/a")).isEqualTo(409);
-        assertThat(exercise("put /v1/peers", "/v1/peers", json, utf8("{\"peers\":{},\"removed\":[\"a\"]}")))
+
+        assertThat(exercise(
+                        "put /v1/peers",
+                        "/v1/peers",
+                        json,
+                        utf8("{\"peers\":{\"c\":{\"urls\":[\"http://127.0.0.1:9\"]}},\"removed\":[\"c\"]}")))
                 .isEqualTo(409);
         assertThat(exercise("put /v1/peers", "/v1/peers", json, utf8("{\"peers\":{}}")))
                 .isEqualTo(400);
@@ -288,6 +297,7 @@ class ApiDocumentTest extends SidecarFixture {
         ask("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", Sidecars.frame(message.build()));
         ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0]);
         post(frames(1, 1));
+        post(new byte[Long.BYTES]);
         // A vote for itself, and one for b.
         ask("POST", nodeA.resolve("/v1/messages"), "application/json", utf8("""
                 {"type":"MsgVote","from":"10","to":"11","term":"5"}
@@ -300,6 +310,7 @@ class ApiDocumentTest extends SidecarFixture {
                 "snapshot-status",
                 "snapshot-progress",
                 "member-removed",
+                "message-dropped",
                 "safety-violation"));
         JsonSchema schema = schema(document.at("/components/schemas/Event"));
         BufferedReader events = lines(nodeA.resolve("/v1/events"), "Last-Event-ID", earlier);

@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -18,18 +19,18 @@ class GarbageTest extends SidecarFixture {
 
     /** The client writes until it has the response, however long that takes, so the body never ends. */
     @Test
-    void shouldRespondToABodyOfZeroesAtItsFirstFrameAndLiveOn() throws Exception {
+    void shouldRespondToFramingErrorBeforeBodyEnds() throws Exception {
         a();
 
         try (Socket client = new Socket(nodeA.getHost(), nodeA.getPort())) {
             client.setSoTimeout(SILENCE_MILLIS);
-            Thread writer = new Thread(() -> writeZeroes(client), "zeroes");
+            Thread writer = new Thread(() -> writeGarbage(client), "garbage");
             writer.setDaemon(true);
             writer.start();
 
             String response = readResponse(client.getInputStream());
 
-            assertThat(response).startsWith("HTTP/1.1 400 ").contains("offset 0");
+            assertThat(response).startsWith("HTTP/1.1 413 ").contains("offset 0");
             assertThat(writer.isAlive())
                     .as("whether the client was still writing")
                     .isTrue();
@@ -39,8 +40,9 @@ class GarbageTest extends SidecarFixture {
     }
 
     /** Until the connection is closed. */
-    private void writeZeroes(Socket client) {
-        byte[] zeroes = new byte[64 << 10];
+    private void writeGarbage(Socket client) {
+        byte[] garbage = new byte[64 << 10];
+        Arrays.fill(garbage, (byte) 1);
         try {
             OutputStream out = client.getOutputStream();
             out.write(("POST /v1/messages HTTP/1.1\r\nHost: " + nodeA.getAuthority()
@@ -48,7 +50,7 @@ class GarbageTest extends SidecarFixture {
                             + "\r\n\r\n")
                     .getBytes(StandardCharsets.US_ASCII));
             while (true) {
-                out.write(zeroes);
+                out.write(garbage);
             }
         } catch (IOException closedByTheTest) {
             // It has read its response, or fails because there is none.

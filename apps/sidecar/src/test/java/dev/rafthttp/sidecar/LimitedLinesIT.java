@@ -50,7 +50,7 @@ class LimitedLinesIT extends SidecarFixture {
         post(Sidecars.frame(Sidecars.message(1).toBuilder().setFrom(0x99).build()));
 
         assertThat(node.texts())
-                .filteredOn(line -> line.contains("dropped MsgAppResp of the node"))
+                .filteredOn(line -> line.contains("dropped MsgAppResp from the node"))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("unknown_peer"),
                         line -> assertThat(line).contains("from_mismatch"));
@@ -62,6 +62,7 @@ class LimitedLinesIT extends SidecarFixture {
 
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(node.texts())
-                        .anySatisfy(line -> assertThat(line).contains("not accept posts at", "Connection refused")));
+                        .anySatisfy(
+                                line -> assertThat(line).contains("cannot post to the node at", "Connection refused")));
     }
 }

@@ -205,18 +205,37 @@ class PeersIT extends SidecarFixture {
         }
         for (String[] impossible : new String[][] {
             {"{\"peers\":{" + c + "},\"removed\":[\"c\"]}", "member c", "not among both"},
-            {
-                "{\"peers\":{" + c + ",\"a\":{\"urls\":[\"http://127.0.0.1:9\"]}},\"removed\":[]}",
-                "peer a: expected another"
-            },
-            {"{\"peers\":{" + c + "},\"removed\":[\"a\"]}", "peer a: expected another"},
         }) {
             assertRefused(put(peers, impossible[0]), 409, impossible);
         }
         assertThat(ask("POST", peers, "application/json", new byte[0]).statusCode())
                 .isEqualTo(405);
-        assertThat(delete(one("a"))).isEqualTo(409);
+
         assertSet(json(get(peers)), List.of("b"), List.of());
+    }
+
+    @Test
+    void shouldIgnoreLocalMemberAmongPeers() throws Exception {
+        a();
+
+        HttpResponse<String> response =
+                put(peers, "{\"peers\":{\"a\":" + peer(peerA) + ",\"b\":" + peer(peerB) + "},\"removed\":[]}");
+
+        assertSet(json(response), List.of("b"), List.of());
+    }
+
+    /** A leader that removes itself must still tell the others that the change is committed. */
+    @Test
+    void shouldKeepSendingWhenLocalMemberIsListedAsRemoved() throws Exception {
+        a();
+        b(Optional.empty());
+        awaitStreams();
+
+        HttpResponse<String> response = put(peers, "{\"peers\":{\"b\":" + peer(peerB) + "},\"removed\":[\"a\"]}");
+        post(frames(1, 1));
+
+        assertSet(json(response), List.of("b"), List.of("a"));
+        assertThat(next(read())).isEqualTo(Sidecars.message(1));
     }
 
     @Test

@@ -5,25 +5,38 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
+import dev.rafthttp.HeapLimits;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.testkit.LogLines;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.testkit.GeneratedData;
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.net.Socket;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The responses to {@code POST /v1/messages}, and the messages that arrive, over HTTP on loopback. */
 class PostedMessagesIT extends SidecarFixture {
@@ -59,9 +72,9 @@ class PostedMessagesIT extends SidecarFixture {
     @Test
     void shouldPostWhatAJsonReaderWasGiven() throws Exception {
         a();
-        b(Optional.empty());
-        awaitStreams();
+        bWithoutNode();
         BufferedReader lines = lines(nodeB.resolve("/v1/messages"), "Accept", JSON);
+        awaitStreams();
         post(frames(1, 3));
         String read = lines.readLine() + "\n" + lines.readLine() + "\n" + lines.readLine() + "\n";
 
@@ -83,7 +96,10 @@ class PostedMessagesIT extends SidecarFixture {
         assertThat(counts.get("error").getAsString()).contains("offset " + offset);
         assertThat(counts.get("accepted").getAsLong() + counts.get("dropped").getAsLong())
                 .isEqualTo(2);
-        assertThat(json(postJson(heartbeat(1) + "{\"typ\":1}")).get("error").getAsString())
+        assertThat(json(postJson(heartbeat(1) + "{\"typ\":1}"))
+                        .getAsJsonObject("reasons")
+                        .get("malformed")
+                        .getAsString())
                 .contains("offset " + heartbeat(1).length())
                 .contains("typ");
         assertThat(json(postJson(heartbeat(1) + "{")).get("error").getAsString())
@@ -169,6 +185,66 @@ class PostedMessagesIT extends SidecarFixture {
         assertThat(count).isBetween(1, 10);
     }
 
+    private static Stream<Arguments> badFrames() {
+        Message append =
+                Sidecars.message(1).toBuilder().setType(MessageType.MsgApp).build();
+        byte[] start = append.toByteArray();
+        byte[] corrupt = Arrays.copyOf(start, start.length + 1);
+        int oversized = HeapLimits.OF_JVM.messageBytes() + 1;
+        return Stream.of(
+                Arguments.of("malformed", corrupt, corrupt.length),
+                Arguments.of("too_large", start, oversized),
+                Arguments.of(
+                        "local_type",
+                        append.toBuilder().setType(MessageType.MsgBeat).build().toByteArray(),
+                        start.length));
+    }
+
+    @ParameterizedTest
+    @MethodSource("badFrames")
+    void shouldDropOnlyTheBadMessageAndReportItToItsGroup(String reason, byte[] start, int length) throws Exception {
+        a();
+        b(Optional.empty());
+        awaitStreams();
+        BufferedReader explanations = lines(nodeA.resolve("/v1/events"));
+        BufferedReader reports = lines(nodeA.resolve("/v1/events"));
+        InputStream body = new SequenceInputStream(Collections.enumeration(List.of(
+                new ByteArrayInputStream(
+                        NodeFrames.header(7, Sidecars.B, length).array()),
+                new ByteArrayInputStream(start),
+                new GeneratedData(1, length - start.length),
+                new ByteArrayInputStream(frames(2, 2)))));
+
+        HttpResponse<String> response = http.send(
+                HttpRequest.newBuilder(nodeA.resolve("/v1/messages"))
+                        .POST(BodyPublishers.ofInputStream(() -> body))
+                        .build(),
+                BodyHandlers.ofString());
+
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(next(read())).isEqualTo(Sidecars.message(2));
+        assertThat(awaitEvent(reports, "groups-dropped").toString())
+                .contains("\"peer\":\"b\",\"reason\":\"" + reason + "\",\"groups\":[\"7\"]");
+        assertThat(awaitEvent(explanations, "message-dropped").get("error").getAsString())
+                .isNotBlank();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\"from\":\"12\",\"to\":\"11\"",
+                "\"from\":\"10\",\"to\":\"119\"",
+                "\"snapshot\":{\"data\":7.5,\"x\":1},\"from\":10,\"to\":11"
+            })
+    void shouldReportFailureWhenSidecarDropsSnapshot(String fields) throws Exception {
+        a();
+        BufferedReader events = lines(nodeA.resolve("/v1/events"));
+
+        postJson("{" + fields + ",\"type\":\"MsgSnap\"}");
+
+        assertThat(awaitEvent(events, "snapshot-status").toString()).contains("\"status\":\"failure\"", "\"error\":");
+    }
+
     private static JsonObject nextDropped(BufferedReader events) throws IOException {
         for (String line = events.readLine(); line != null; line = events.readLine()) {
             if (line.equals("event: message-dropped")) {
@@ -220,16 +296,13 @@ class PostedMessagesIT extends SidecarFixture {
                 .putInt(message.length)
                 .put(message)
                 .array();
-        try (LogLines log = LogLines.named("dev.rafthttp")) {
-            HttpResponse<String> response = post(u32);
+        HttpResponse<String> response = post(u32);
 
-            assertThat(response.statusCode()).isEqualTo(413);
-            assertThat(response.body()).contains("offset 0", "big-endian u64 length");
-            assertThat(ask("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", u32)
-                            .body())
-                    .contains("offset 0", "big-endian u64 length");
-            assertThat(log.warnings()).anySatisfy(line -> assertThat(line).contains("offset 0"));
-        }
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(response.body()).contains("offset 0", "big-endian u64 length");
+        assertThat(ask("POST", nodeA.resolve("/v1/snapshots"), "application/octet-stream", u32)
+                        .body())
+                .contains("first frame", "big-endian u64 length");
     }
 
     /** The response must not be lost with the connection, however long the client writes before it reads. */

@@ -38,8 +38,7 @@ class ReaderEndsIT extends SidecarFixture {
     private void awaitEnds(long readers) {
         await().atMost(PATIENCE)
                 .until(() -> node.texts().stream()
-                                .filter(line -> line.contains("reader at "))
-                                .filter(line -> line.endsWith(" ended") || line.endsWith(" went away"))
+                                .filter(line -> line.startsWith("node detached"))
                                 .count()
                         == readers);
     }
@@ -58,19 +57,6 @@ class ReaderEndsIT extends SidecarFixture {
 
         assertThat(node.texts()).noneMatch(line -> line.contains("null"));
         assertThat(jetty.all()).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
-    }
-
-    @Test
-    void shouldNameTheAddressOfAReaderThatIsGone() throws Exception {
-        a();
-        Socket reader = reader();
-        String address = reader.getLocalSocketAddress().toString();
-        assertThat(reader.getInputStream().read()).isEqualTo('H');
-
-        reader.close();
-
-        awaitEnds(1);
-        assertThat(node.texts()).anyMatch(line -> line.contains("reader at " + address + " "));
     }
 
     /** Whose connection is the server's to close, when the client does not. */

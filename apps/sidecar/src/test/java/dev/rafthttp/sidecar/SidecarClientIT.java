@@ -48,7 +48,7 @@ class SidecarClientIT extends SidecarFixture {
         new Random(20261130).nextBytes(snapshotData);
         TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "secret\n"));
         sidecarA = a();
-        start(Sidecars.options(
+        startWithoutNode(Sidecars.options(
                 Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.of(token)));
         a = started(client(nodeA, Sidecars.A, raftA).snapshotProgress(progress::add));
         b = started(client(nodeB, Sidecars.B, raftB).token("secret"));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
+import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -47,6 +48,7 @@ class SidecarFaultsTest extends SidecarFixture {
     void shouldLoseWhatComesFromAPeerWhenARuleIsForThatDirection() throws Exception {
         aWithExperiments();
         b(Optional.empty());
+        BufferedReader atA = lines(nodeA.resolve("/v1/messages"), "Accept", "application/json");
         awaitStreams(nodeB);
         faults("PUT", "{\"rules\":[{\"action\":\"drop\",\"from\":\"b\",\"limit\":1}]}");
         String toA = "{\"type\":\"MsgHeartbeat\",\"from\":\"11\",\"to\":\"10\",\"term\":\"1\",\"commit\":\"%d\"}";
@@ -58,9 +60,7 @@ class SidecarFaultsTest extends SidecarFixture {
                     toA.formatted(commit).getBytes(StandardCharsets.UTF_8));
         }
 
-        assertThat(lines(nodeA.resolve("/v1/messages"), "Accept", "application/json")
-                        .readLine())
-                .contains("\"commit\":\"2\"");
+        assertThat(atA.readLine()).contains("\"commit\":\"2\"");
     }
 
     @Test

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
@@ -33,7 +32,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
@@ -61,16 +59,15 @@ class SidecarGroupsIT extends SidecarFixture {
             .build();
 
     @BeforeEach
-    void startBoth() {
+    void startSidecars() {
         aWithExperiments();
-        b(Optional.empty());
+        bWithoutNode();
+    }
+
+    private DataInputStream attachB() {
+        DataInputStream in = attach(nodeB);
         awaitStreams();
-        await().atMost(PATIENCE)
-                .until(() -> firstPeerOf(nodeA)
-                        .getAsJsonObject("lanes")
-                        .getAsJsonObject("msgapp")
-                        .get("attached")
-                        .getAsBoolean());
+        return in;
     }
 
     /** Written out, as the author of a node would from the documentation. */
@@ -108,18 +105,10 @@ class SidecarGroupsIT extends SidecarFixture {
         return lines(node.resolve("/v1/events"));
     }
 
-    private static JsonObject nextEvent(BufferedReader events, String name) throws IOException {
-        String line = events.readLine();
-        while (!line.equals("event: " + name)) {
-            line = events.readLine();
-        }
-        return JsonParser.parseString(events.readLine().substring("data: ".length()))
-                .getAsJsonObject();
-    }
-
     @Test
     void shouldCarryGroupsInJsonBesideMessagesOfNone() throws Exception {
         BufferedReader atB = lines(nodeB.resolve("/v1/messages"), "Accept", JSON);
+        awaitStreams();
 
         postJson(
                 "{\"group\":\"18446744073709551615\",\"member\":\"11\",\"type\":\"MsgVote\",\"from\":\"1\",\"to\":\"2\"}");
@@ -136,9 +125,9 @@ class SidecarGroupsIT extends SidecarFixture {
     @CsvSource(delimiter = '|', textBlock = """
             "group":-1,"to":"11"            | 400 | expected a decimal number below 2^64
             "group":"7","member":"b"        | 400 | expected a decimal number below 2^64
-            "group":"7"                     | 200 | member, or without it to, is 0
+            "group":"7"                     | 200 | unknown peer 0
             "member":"11","to":"2"          | 200 | from_mismatch
-            "group":"7","to":"2"            | 200 | member, or without it to, is 2
+            "group":"7","to":"2"            | 200 | unknown peer 2
             """)
     void shouldSayWhatIsWrongWhenAnEnvelopeIs(String fields, int status, String text) throws Exception {
         HttpResponse<String> response = postJson("{\"type\":\"MsgVote\"," + fields + "}");
@@ -148,19 +137,21 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRefuseAFrameWhenItNamesNoMember() throws Exception {
+    void shouldDropFrameWithoutAddressee() throws Exception {
+        attachB();
         HttpResponse<String> response = post(join(
                 frame(7, HEARTBEAT),
                 utf8("ENVELOPE"),
                 ByteBuffer.allocate(16).putLong(7).array(),
                 Sidecars.frame(HEARTBEAT.toBuilder().clearTo().build())));
 
-        assertThat(response.statusCode()).isEqualTo(400);
-        assertThat(response.body()).contains("offset 40", "addressed to nobody", "\"accepted\": 1");
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.body()).contains("offset 40", "no addressee", "\"accepted\": 1");
     }
 
     @Test
     void shouldHoldARoundOfTenThousandHeartbeatsWhenTheNodeDoesNotRead() throws Exception {
+        DataInputStream atB = attachB();
         byte[] round = join(LongStream.rangeClosed(1, 10_000)
                 .mapToObj(group -> frame(group, HEARTBEAT))
                 .toArray(byte[][]::new));
@@ -168,7 +159,6 @@ class SidecarGroupsIT extends SidecarFixture {
         assertThat(json(post(round)).get("accepted").getAsInt()).isEqualTo(10_000);
 
         await().atMost(PATIENCE).until(() -> firstPeerOf(nodeB).get("received").getAsLong() == 10_000);
-        DataInputStream atB = read();
         Set<Long> groups = new HashSet<>();
         for (int i = 0; i < 10_000; i++) {
             Envelope envelope = nextInGroup(atB);
@@ -180,6 +170,7 @@ class SidecarGroupsIT extends SidecarFixture {
 
     @Test
     void shouldDropOnlyTheMessagesOfAGroupThatFloods() throws Exception {
+        DataInputStream atB = attachB();
         BufferedReader events = events(nodeA);
         Message append = HEARTBEAT.toBuilder().setType(MessageType.MsgApp).build();
         byte[] large = frame(
@@ -196,7 +187,7 @@ class SidecarGroupsIT extends SidecarFixture {
                     .until(() -> firstPeerOf(nodeB).get("received").getAsLong() == expected);
         }
 
-        JsonObject event = nextEvent(events, "groups-dropped");
+        JsonObject event = awaitEvent(events, "groups-dropped");
         assertThat(event.get("peer").getAsString()).isEqualTo("b");
         assertThat(event.get("reason").getAsString()).isEqualTo("backlog_full");
         assertThat(event.getAsJsonArray("groups"))
@@ -209,7 +200,6 @@ class SidecarGroupsIT extends SidecarFixture {
                         .getAsInt())
                 .isEqualTo(2);
         await().atMost(PATIENCE).until(() -> firstPeerOf(nodeB).get("received").getAsLong() >= before + 2);
-        DataInputStream atB = read();
         Set<Long> groups = new HashSet<>();
         while (groups.size() < 3) {
             groups.add(nextInGroup(atB).group());
@@ -218,23 +208,41 @@ class SidecarGroupsIT extends SidecarFixture {
     }
 
     @Test
+    void shouldReportToSendingGroupWhenNodeDropsItsMessages() throws Exception {
+        attachB();
+        BufferedReader events = events(nodeA);
+
+        ask(
+                "POST",
+                nodeB.resolve("/v1/messages"),
+                FRAMES,
+                join(
+                        utf8("OVERFLOW"),
+                        ByteBuffer.allocate(16).putLong(7).putLong(0xa).array()));
+
+        assertThat(awaitEvent(events, "groups-dropped").toString())
+                .contains("\"reason\":\"backlog_full\",\"groups\":[\"7\"]");
+    }
+
+    @Test
     void shouldGiveEachGroupItsOwnDataWhenSnapshotsHaveTheSameTermAndIndex() throws Exception {
         BufferedReader events = events(nodeA);
-        DataInputStream atB = read();
+        DataInputStream atB = attachB();
         URI snapshots = nodeA.resolve("/v1/snapshots");
 
         for (long group : new long[] {7, 8}) {
             HttpResponse<String> posted =
                     ask("POST", snapshots, FRAMES, join(frame(group, SNAPSHOT), utf8("of " + group)));
             assertThat(json(posted).get("id").getAsString()).isEqualTo("b-" + group + "-3-9");
+            assertThat(skipDataMarker(atB)).isEqualTo(4);
             assertThat(nextInGroup(atB)).isEqualTo(new Envelope(Sidecars.A, group, SNAPSHOT));
-            assertThat(nextEvent(events, "snapshot-status").toString())
+            assertThat(awaitEvent(events, "snapshot-status").toString())
                     .contains("\"peer\":\"b\",\"status\":\"finish\",\"group\":\"" + group + "\",\"replica\":\"2\"");
         }
         assertThat(get(nodeB.resolve("/v1/snapshots/3-9")).statusCode()).isEqualTo(404);
         Message ofNone = SNAPSHOT.toBuilder().setFrom(0xa).setTo(0xb).build();
         ask("POST", snapshots, FRAMES, join(Sidecars.frame(ofNone), utf8("of none")));
-        assertThat(next(atB)).isEqualTo(ofNone);
+        assertThat(nextWithData(atB)).isEqualTo(ofNone);
 
         assertThat(json(get(nodeB.resolve("/v1/snapshots"))).getAsJsonArray("snapshots"))
                 .extracting(each -> each.getAsJsonObject().get("id").getAsString())
@@ -250,6 +258,7 @@ class SidecarGroupsIT extends SidecarFixture {
 
     @Test
     void shouldQueueTheSnapshotsOfManyGroupsWhenTheyWaitForTheirTurn() throws Exception {
+        attachB();
         Files.write(Files.createDirectories(folder.resolve("sources")).resolve("data"), new byte[32 << 10]);
         URI rate = nodeA.resolve("/v1/snapshot-rate");
         ask("PUT", rate, JSON, utf8("{\"bytesPerSecond\":32768}"));
@@ -271,7 +280,7 @@ class SidecarGroupsIT extends SidecarFixture {
     @Test
     void shouldTapAndDisturbOneGroupByItsMembers() throws Exception {
         BufferedReader tap = lines(nodeA.resolve("/v1/tap?group=8&to=b"));
-        DataInputStream atB = read();
+        DataInputStream atB = attachB();
         ask(
                 "PUT",
                 nodeA.resolve("/v1/faults"),
@@ -287,6 +296,7 @@ class SidecarGroupsIT extends SidecarFixture {
 
     @Test
     void shouldFindTwoLeadersOnlyWithinAGroup() throws Exception {
+        attachB();
         Message ofAnother = HEARTBEAT.toBuilder().setFrom(5).build();
 
         post(join(frame(7, HEARTBEAT), frame(8, ofAnother), frame(8, HEARTBEAT)));
@@ -298,6 +308,7 @@ class SidecarGroupsIT extends SidecarFixture {
 
     @Test
     void shouldCountGroupsInTheStatusAndNameNoneInMetrics() throws Exception {
+        attachB();
         post(frame(7002, HEARTBEAT.toBuilder().setType(MessageType.MsgProp).build()));
 
         await().atMost(PATIENCE).untilAsserted(() -> {
@@ -346,6 +357,7 @@ class SidecarGroupsIT extends SidecarFixture {
         Node atB = new Node();
         SidecarClient a = client(nodeA, Sidecars.A, atA);
         SidecarClient b = client(nodeB, Sidecars.B, atB);
+        awaitStreams();
 
         a.send(new Envelope(Sidecars.B, -1, HEARTBEAT));
         assertThat(atB.told.take()).isEqualTo(new Envelope(Sidecars.A, -1, HEARTBEAT));

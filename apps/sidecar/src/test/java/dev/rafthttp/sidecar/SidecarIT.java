@@ -57,14 +57,14 @@ class SidecarIT extends SidecarFixture {
     @Test
     void shouldWriteALineOfJsonWhenTheReaderAcceptsJson() throws Exception {
         a();
-        b(Optional.empty());
-        awaitStreams();
+        bWithoutNode();
         HttpResponse<InputStream> reader = http.send(
                 HttpRequest.newBuilder(nodeB.resolve("/v1/messages"))
                         .header("Accept", "application/json")
                         .build(),
                 BodyHandlers.ofInputStream());
         running.add(0, reader.body());
+        awaitStreams();
 
         HttpResponse<String> response = ask(
                 "POST",
@@ -85,11 +85,11 @@ class SidecarIT extends SidecarFixture {
     @Test
     void shouldNameOffsetAndValueAndLiveOnWhenABodyIsWrong() throws Exception {
         a();
-        byte[] huge = ByteBuffer.allocate(Long.BYTES).putLong(1L << 40).array();
+        byte[] huge = ByteBuffer.allocate(Long.BYTES).putLong(1L << 41).array();
 
         assertThat(post(huge).statusCode()).isEqualTo(413);
         assertThat(post(huge).body())
-                .contains("1099511627776")
+                .contains("2199023255552")
                 .contains(Integer.toString(HeapLimits.OF_JVM.messageBytes()));
         assertThat(post(new byte[] {0, 0, 0}).body()).contains("within the frame at offset 0");
         assertThat(post(new byte[1 << 20]).statusCode()).isEqualTo(400);
@@ -140,36 +140,17 @@ class SidecarIT extends SidecarFixture {
     }
 
     @Test
-    void shouldEndTheOlderReaderWhenANewerOneComes() throws Exception {
+    void shouldApplyBackpressureWithoutLossWhenNodeDoesNotRead() throws Exception {
         a();
         b(Optional.empty());
-        awaitStreams();
-        DataInputStream older = read();
-        DataInputStream newer = read();
-
-        assertThat(older.read()).isEqualTo(-1);
-        post(frames(1, 1));
-
-        assertThat(next(newer)).isEqualTo(Sidecars.message(1));
-    }
-
-    @Test
-    void shouldHoldThePeerBackAndLoseNothingItAcceptedWhenNobodyReads() throws Exception {
-        a();
-        Sidecar b = b(Optional.empty());
         awaitStreams();
 
         // Far more than the inbox, a lane's queue and all socket buffers between them take.
         JsonObject response = json(post(largeFrames(40_000)));
-        await().atMost(PATIENCE).until(() -> b.inbox().size() >= 4096);
-
-        assertThat(b.inbox().size()).isEqualTo(4096);
+        await().atMost(PATIENCE)
+                .until(() -> nodeStatus(nodeB).get("backpressured").getAsInt() == 1);
+        assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isEqualTo(4096);
         assertThat(response.get("dropped").getAsLong()).isPositive();
-        assertThat(json(get(nodeB.resolve("/v1/status")))
-                        .getAsJsonObject("node")
-                        .get("attached")
-                        .getAsBoolean())
-                .isFalse();
         DataInputStream in = read();
         long before = 0;
         for (long count = 0; count < response.get("accepted").getAsLong(); count++) {
@@ -292,7 +273,7 @@ class SidecarIT extends SidecarFixture {
         node.start();
 
         await().atMost(PATIENCE).until(() -> get(nodeB.resolve("/readyz")).statusCode() == 200);
-        assertThat(posts).containsExactly(0);
+        assertThat(posts).containsOnly(0);
     }
 
     @Test

@@ -107,6 +107,7 @@ class SidecarTlsIT extends SidecarFixture {
                         Sidecars.B, secureB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
                 PeerTls.of(ofB.certFile(), ofB.keyFile())));
 
+        attach(nodeA);
         awaitStreams(nodeA);
         awaitStreams(nodeB);
         postUntilReceived(frames(1, 1));

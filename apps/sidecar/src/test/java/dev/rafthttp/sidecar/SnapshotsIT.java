@@ -88,7 +88,7 @@ class SnapshotsIT extends SidecarFixture {
 
         assertThat(response.statusCode()).isEqualTo(202);
         assertThat(json(response).get("id").getAsString()).isEqualTo("b-1-1200");
-        assertThat(next(in)).isEqualTo(snapshot(1200));
+        assertThat(nextWithData(in)).isEqualTo(snapshot(1200));
         assertThat(fetch("GET", "1-1200").body()).isEqualTo(snapshotData);
         String line = events.readLine();
         while (!line.contains("finish")) {
@@ -107,7 +107,7 @@ class SnapshotsIT extends SidecarFixture {
         HttpResponse<String> response = ask("POST", url, "application/octet-stream", body(snapshot(20), snapshotData));
 
         assertThat(response.statusCode()).isEqualTo(202);
-        assertThat(next(in)).isEqualTo(snapshot(20));
+        assertThat(nextWithData(in)).isEqualTo(snapshot(20));
         assertThat(fetch("GET", "1-20").body()).isEqualTo(snapshotData);
     }
 
@@ -126,7 +126,7 @@ class SnapshotsIT extends SidecarFixture {
                 BodyHandlers.ofString());
 
         assertThat(response.statusCode()).isEqualTo(202);
-        assertThat(next(in)).isEqualTo(snapshot(21));
+        assertThat(nextWithData(in)).isEqualTo(snapshot(21));
         assertThat(fetch("GET", "1-21").body()).isEqualTo(snapshotData);
     }
 
@@ -140,7 +140,7 @@ class SnapshotsIT extends SidecarFixture {
         String response = raw("POST /v1/snapshots HTTP/1.0\r\nContent-Length: " + body.length + "\r\n\r\n", body);
 
         assertThat(response).startsWith("HTTP/1.1 202").contains("b-1-22");
-        assertThat(next(in)).isEqualTo(snapshot(22));
+        assertThat(nextWithData(in)).isEqualTo(snapshot(22));
         assertThat(fetch("GET", "1-22").body()).isEqualTo(snapshotData);
     }
 
@@ -204,7 +204,7 @@ class SnapshotsIT extends SidecarFixture {
         DataInputStream in = read();
         send(snapshot(5), snapshotData);
         // The snapshot data is stored by then; the response comes when it has been read.
-        next(in);
+        nextWithData(in);
 
         HttpResponse<byte[]> range = fetch("GET", "1-5", "Range", "bytes=1000000-1000099");
 
@@ -227,7 +227,7 @@ class SnapshotsIT extends SidecarFixture {
         byte[] later = new byte[former.length];
         new Random(2).nextBytes(later);
         send(snapshot(40), former);
-        next(in);
+        nextWithData(in);
         HttpResponse<byte[]> first = fetch("GET", "1-40", "Range", "bytes=0-9");
         String tag = first.headers().firstValue("ETag").orElseThrow();
         // More than the sockets' buffers hold, so that most of it is read after it has been replaced.
@@ -239,7 +239,7 @@ class SnapshotsIT extends SidecarFixture {
         byte[] begin = slow.readNBytes(10);
 
         send(snapshot(40), later);
-        next(in);
+        nextWithData(in);
 
         assertThat(fetch("GET", "1-40").body()).isEqualTo(later);
         HttpResponse<byte[]> range = fetch("GET", "1-40", "Range", "bytes=10-19", "If-Range", tag);
@@ -261,7 +261,7 @@ class SnapshotsIT extends SidecarFixture {
         b(Optional.empty());
         DataInputStream in = read();
         send(snapshot(41), snapshotData);
-        next(in);
+        nextWithData(in);
 
         HttpResponse<byte[]> response = fetch("GET", "1-41", "Range", "bytes=0-9,20-29");
 
@@ -280,8 +280,8 @@ class SnapshotsIT extends SidecarFixture {
         DataInputStream in = read();
         send(snapshot(42), snapshotData);
         send(snapshot(42), snapshotData);
-        next(in);
-        next(in);
+        nextWithData(in);
+        nextWithData(in);
 
         assertThat(fetch("DELETE", "1-42").statusCode()).isEqualTo(204);
         assertThat(fetch("GET", "1-42").body()).isEqualTo(snapshotData);
@@ -404,7 +404,7 @@ class SnapshotsIT extends SidecarFixture {
     @Test
     void shouldRespondEarlyAndBeginAgainFromTheSpoolWhenThePeerLosesWhatItHad() throws Exception {
         a();
-        Sidecar first = b(Optional.empty());
+        b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
         BufferedReader come = lines(nodeB.resolve("/v1/events"));
         // More than the transport buffers, and minutes at this rate.
@@ -415,12 +415,11 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(nextEvent(come, "transferring").get("id").getAsString()).isEqualTo("a-1-50");
         assertThat(nextEvent(sent, "remainingSeconds").get("phase").getAsString())
                 .isIn("transferring", "resuming");
-        first.close();
-        running.remove(first);
+        setPeersOfB("");
         for (Path partial : filesOf("b")) {
             Files.deleteIfExists(partial);
         }
-        b(Optional.empty());
+        setPeersOfB("\"a\":{\"urls\":[\"" + peerA + "\"]}");
         setRate(0);
 
         JsonObject end = nextEvent(sent, "\"state\":\"f");
@@ -429,6 +428,13 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(fetch("GET", "1-50").body()).isEqualTo(large);
         assertThat(filesOf("a")).isEmpty();
         assertThat(filesOf("b")).hasSize(1);
+    }
+
+    private void setPeersOfB(String peers) throws Exception {
+        byte[] body = ("{\"peers\":{" + peers + "},\"removed\":[]}").getBytes(StandardCharsets.UTF_8);
+        assertThat(ask("PUT", nodeB.resolve("/v1/peers"), "application/json", body)
+                        .statusCode())
+                .isEqualTo(200);
     }
 
     private void startWithQuotas(long ofA, long ofB) {
@@ -459,7 +465,7 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(ask("POST", url, "application/octet-stream", body(snapshot(4), snapshotData))
                         .statusCode())
                 .isEqualTo(202);
-        assertThat(next(in)).isEqualTo(snapshot(4));
+        assertThat(nextWithData(in)).isEqualTo(snapshot(4));
         assertThat(fetch("GET", "1-4").body()).isEqualTo(snapshotData);
         HttpResponse<String> refused = ask("POST", url, "application/octet-stream", body(snapshot(5), new byte[10]));
 
@@ -508,7 +514,7 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(named("good.db", body(snapshot(60), new byte[1]))).isEqualTo(400);
         assertThat(named("good.db", frame)).isEqualTo(202);
 
-        assertThat(next(in)).isEqualTo(snapshot(60));
+        assertThat(nextWithData(in)).isEqualTo(snapshot(60));
         assertThat(fetch("GET", "1-60").body()).isEqualTo(snapshotData);
     }
 
@@ -532,7 +538,7 @@ class SnapshotsIT extends SidecarFixture {
         JsonObject huge = json(ask("POST", url, "application/octet-stream", new byte[] {1, 0, 0, 0, 0, 0, 0, 0}));
         assertThat(huge.get("error").getAsString())
                 .contains("72057594037927936")
-                .contains("above the limit of " + HeapLimits.OF_JVM.messageBytes());
+                .contains("exceeds the limit of " + HeapLimits.OF_JVM.messageBytes());
         assertThat(ask("PUT", url, "application/octet-stream", new byte[0]).statusCode())
                 .isEqualTo(405);
         assertThat(get(url.resolve("/v1/snapshots/../../secret")).statusCode()).isEqualTo(404);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -30,8 +31,8 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** A node is away while its peers send: the messages that wait for it hold no thread, and do not stop anything else. */
-class AbsentNodeIT extends SidecarFixture {
+/** A node stops reading while its peers send: the messages that wait for it hold no thread, and do not stop anything else. */
+class StalledNodeIT extends SidecarFixture {
     private static final int PEERS = 32;
     private static final int POSTS = 300;
 
@@ -42,12 +43,12 @@ class AbsentNodeIT extends SidecarFixture {
         return new MemberId(0x100 + number);
     }
 
-    private Sidecar startAmongMany() {
+    private DataInputStream startWithStalledNode() throws Exception {
         URI nobody = Sidecars.freeUrl();
         List<NodePeer> peers = LongStream.range(0, PEERS)
                 .mapToObj(number -> new NodePeer(peer((int) number), List.of(nobody), Dialect.PUSH))
                 .toList();
-        return start(new SidecarOptions(
+        start(new SidecarOptions(
                 Sidecars.cluster(Sidecars.B, peerB, peers),
                 TransportSettings.DEFAULT,
                 ApiSettings.plain(nodeB),
@@ -56,6 +57,14 @@ class AbsentNodeIT extends SidecarFixture {
                 Optional.empty(),
                 Duration.ofMillis(500),
                 Experiment.NONE));
+        // Larger than the socket buffers, so that its write blocks all later messages.
+        byte[] large = message(0, MessageType.MsgVote).toBuilder()
+                .setContext(ByteString.copyFrom(new byte[16 << 20]))
+                .build()
+                .toByteArray();
+        send(0, "/raft", "Content-Length: " + large.length, large);
+        await().atMost(PATIENCE).until(() -> node().get("taken").getAsInt() == 1);
+        return read();
     }
 
     private static Message message(int from, MessageType type) {
@@ -128,20 +137,19 @@ class AbsentNodeIT extends SidecarFixture {
 
     @Test
     void shouldGiveTheNodeAVoteBeforeTheFloodOfAnotherPeerEvenIfThatNamesTheCandidate() throws Exception {
-        startAmongMany();
+        DataInputStream reader = startWithStalledNode();
         fillWith(message(1, MessageType.MsgReadIndex));
         Message vote = message(1, MessageType.MsgVote);
         stream(1, Lane.MESSAGE, Sidecars.frame(vote));
         await().atMost(PATIENCE).until(() -> node().get("backpressured").getAsInt() == 2);
 
-        DataInputStream reader = read();
-
+        next(reader);
         assertThat(List.of(next(reader), next(reader))).contains(vote);
     }
 
     @Test
     void shouldHoldNoThreadAndNothingElseWhileStreamsAndPostsWaitForTheNode() throws Exception {
-        startAmongMany();
+        DataInputStream reader = startWithStalledNode();
         Socket filler = fillWith(message(0, MessageType.MsgAppResp));
 
         List<Socket> streams = new ArrayList<>();
@@ -183,8 +191,7 @@ class AbsentNodeIT extends SidecarFixture {
                         .getAsLong())
                 .isEqualTo(1);
 
-        DataInputStream reader = read();
-        for (int i = 0; i < CAPACITY + held; i++) {
+        for (int i = 0; i < 1 + CAPACITY + held; i++) {
             next(reader);
         }
         for (Socket each : posts) {

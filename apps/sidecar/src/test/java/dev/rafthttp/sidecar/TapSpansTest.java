@@ -31,6 +31,7 @@ class TapSpansTest extends SidecarFixture {
     void shouldMakeASpanOfAnAppendAndItsResponse() throws Exception {
         a();
         b(Optional.empty());
+        attach(nodeA);
         awaitStreams(nodeA);
         awaitStreams(nodeB);
         SdkTracerProvider tracing = SdkTracerProvider.builder()

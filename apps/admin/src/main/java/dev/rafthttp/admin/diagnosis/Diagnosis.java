@@ -6,6 +6,7 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
 import java.util.ArrayList;
@@ -40,7 +41,9 @@ public final class Diagnosis {
         LEADERLESS_GROUPS(true),
         UNREACHABLE(true),
         UNRESPONSIVE(true),
+        SNAPSHOT_FAILING(true),
         LAG(false),
+        QUEUE_OVERFLOWING(false),
         STREAM_DETACHED(false),
         SLOW_LINK(false),
         LIMITS_DIFFER(false),
@@ -67,6 +70,25 @@ public final class Diagnosis {
     /** No node takes the sidecar's messages. */
     public void noNode() {
         add(Kind.NO_NODE, "No Raft node is attached to this sidecar");
+    }
+
+    /** Snapshots to a peer have failed several times in a row. */
+    public void snapshotFailing(MemberId peer, long group, int failures, String cause) {
+        add(
+                Kind.SNAPSHOT_FAILING,
+                "The snapshot" + MessageText.ofGroup(group) + " to " + name(peer) + " has failed " + failures
+                        + " times: " + cause);
+    }
+
+    /** Entries to a peer are repeatedly dropped because their queue is full. */
+    public void queueOverflowing(MemberId peer, long queueBytes) {
+        add(
+                Kind.QUEUE_OVERFLOWING,
+                String.format(
+                        Locale.ROOT,
+                        "The send queue to %s keeps overflowing (%.1f MiB): lower Raft's in-flight limit (MaxInflightBytes in etcd's Raft) to half of that, or increase the heap",
+                        name(peer),
+                        queueBytes / (double) (1 << 20)));
     }
 
     /** The relay has no route to a member of its cluster. */

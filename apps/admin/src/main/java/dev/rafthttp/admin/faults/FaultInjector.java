@@ -6,7 +6,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -126,13 +125,12 @@ public final class FaultInjector implements AutoCloseable {
      *
      * @param path is told that it is dropped
      */
-    public boolean loses(Message snapshot, MessagePath path) {
-        String type = MessageText.type(snapshot);
+    public boolean loses(RoutedMessage snapshot, MessagePath path) {
+        String type = MessageText.type(snapshot.message());
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
-            if ((action == FaultAction.DROP || action == FaultAction.CUT)
-                    && rule.hit(RoutedMessage.of(snapshot), type, Lane.PIPELINE)) {
-                path.dropped(snapshot, LOST);
+            if ((action == FaultAction.DROP || action == FaultAction.CUT) && rule.hit(snapshot, type, Lane.PIPELINE)) {
+                path.dropped(snapshot.message(), LOST);
                 return true;
             }
         }

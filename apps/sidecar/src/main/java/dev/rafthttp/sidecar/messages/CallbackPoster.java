@@ -5,17 +5,21 @@ import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.sidecarclient.protocol.LocalConnector;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import dev.rafthttp.support.Errors;
 import dev.rafthttp.support.RateLimitedLogger;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Result;
@@ -23,9 +27,11 @@ import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.ClientConnector;
+import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,16 +39,19 @@ import org.slf4j.LoggerFactory;
  * Posts received messages to the node, in order and at most once. One post is in flight at a time, and carries the
  * messages that arrived during the previous one.
  *
- * <p>The messages of a failed post are counted as rejected or in doubt; Raft resends what it needs. At the start and
- * after a failure the node is probed with empty posts. Meanwhile messages wait in the inbox, which applies backpressure.
+ * <p>Empty posts probe the node. It is attached from a successful probe until a probe fails or a post gets no response.
+ * A post that the node rejects loses only its own messages, and is followed by a probe.
  *
- * <p>Any thread. Whoever sets {@link #posting} owns the next post.
+ * <p>Thread-safe. The thread that sets {@link #posting} owns the next post.
  */
-public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
+public final class CallbackPoster implements NodeLink {
     private static final Logger LOG = LoggerFactory.getLogger(CallbackPoster.class);
 
     /** The usual heartbeat interval, so that a node that returns does not time out. */
     private static final long PROBE_INTERVAL_MILLIS = 100;
+
+    /** An idle node is probed too, so that peers learn of its death as quickly as of a dead member. */
+    private static final long IDLE_PROBE_INTERVAL_MILLIS = 1_000;
 
     /** For a whole exchange. An idle timeout is not enough, because a response that trickles in is never idle. */
     private static final long TIMEOUT_MILLIS = 30_000;
@@ -57,16 +66,23 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
     /** Without the query, which may hold a secret. */
     private final String shownUrl;
 
-    private final NodeInbox inbox;
+    private final NodeAttachment attachment;
     private final long timeoutMillis;
     private final Optional<TokenFile> token;
     private final HttpClient http;
     private final RateLimitedLogger warnings = new RateLimitedLogger(CallbackPoster.class);
+    private final NodeInbox.Listener consumer = this::signal;
     private final AtomicBoolean posting = new AtomicBoolean(true);
-    private volatile boolean attached;
+
     private volatile boolean closed;
 
     // Belong to the owner of the post.
+    /** Null while no node is attached. */
+    private @Nullable NodeInbox inbox;
+
+    /** A large message that is posted alone, so that the node's body limit affects no other. */
+    private @Nullable Envelope deferred;
+
     private final NodeFrameEncoder frames = new NodeFrameEncoder();
 
     /** Whether the current outage has been logged. */
@@ -77,15 +93,19 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
      * @param token that each post carries, as the node's own requests do; empty: none
      * @param trusted who must have issued the node's certificate, if the URL is https; empty: a CA that the JVM trusts
      */
-    public CallbackPoster(URI url, Optional<TokenFile> token, Optional<TrustedCa> trusted, NodeInbox inbox) {
-        this(url, token, trusted, inbox, TIMEOUT_MILLIS);
+    public CallbackPoster(URI url, Optional<TokenFile> token, Optional<TrustedCa> trusted, NodeAttachment attachment) {
+        this(url, token, trusted, attachment, TIMEOUT_MILLIS);
     }
 
     CallbackPoster(
-            URI url, Optional<TokenFile> token, Optional<TrustedCa> trusted, NodeInbox inbox, long timeoutMillis) {
+            URI url,
+            Optional<TokenFile> token,
+            Optional<TrustedCa> trusted,
+            NodeAttachment attachment,
+            long timeoutMillis) {
         this.url = url;
         this.shownUrl = url.getScheme() + "://" + url.getRawAuthority() + url.getRawPath();
-        this.inbox = inbox;
+        this.attachment = attachment;
         this.timeoutMillis = timeoutMillis;
         this.token = token;
         ClientConnector connector = new LocalConnector(trusted);
@@ -104,14 +124,23 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
         } catch (Exception e) {
             throw new IllegalStateException("the client of the callback cannot be started", e);
         }
-        inbox.consumer(this);
         probe();
+        scheduleIdleProbe();
     }
 
-    /** Whether the last post got status 2xx. False before the first. */
-    @Override
-    public boolean isAttached() {
-        return attached;
+    private void scheduleIdleProbe() {
+        later(IDLE_PROBE_INTERVAL_MILLIS, () -> {
+            scheduleIdleProbe();
+            if (posting.compareAndSet(false, true)) {
+                probe();
+            }
+        });
+    }
+
+    private void later(long millis, Runnable task) {
+        if (!closed) {
+            http.getScheduler().schedule(task, millis, TimeUnit.MILLISECONDS);
+        }
     }
 
     @Override
@@ -134,7 +163,11 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
     }
 
     @Override
-    public void signal() {
+    public void readSnapshots(Request request, Response response, Callback callback) {
+        read(request, response, callback);
+    }
+
+    private void signal() {
         if (!closed && !posting.get() && posting.compareAndSet(false, true)) {
             // Not on this thread, which reads the network: a post may read the token file.
             http.getExecutor().execute(this::postNext);
@@ -142,67 +175,168 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
     }
 
     private void postNext() {
+        NodeInbox source = Objects.requireNonNull(inbox);
         do {
-            Batch batch = new Batch(new ArrayList<>());
-            if (!closed && inbox.take(batch) > 0) {
-                post(batch.messages());
+            if (closed || postFrom(source)) {
                 return;
             }
             posting.set(false);
-        } while (!closed && !inbox.isEmpty() && posting.compareAndSet(false, true));
+        } while (source.hasWorkFor(consumer) && posting.compareAndSet(false, true));
+    }
+
+    /** Starts the next post. Returns false if there is nothing to post. */
+    private boolean postFrom(NodeInbox source) {
+        if (source.isClosed()) {
+            forgetInbox();
+            probe();
+            return true;
+        }
+        List<Envelope> messages = new ArrayList<>();
+        if (deferred != null) {
+            messages.add(deferred);
+            deferred = null;
+        } else {
+            ReceivedSnapshot snapshot = source.takeSnapshot(consumer);
+            if (snapshot != null) {
+                postSnapshot(source, snapshot);
+                return true;
+            }
+            int count = source.take(new Batch(messages));
+            if (count > 1 && NodeFrames.size(messages.get(count - 1)) > BATCH_BYTES) {
+                deferred = messages.remove(count - 1);
+            }
+        }
+        if (!messages.isEmpty()) {
+            postMessages(source, messages);
+        }
+        return !messages.isEmpty();
     }
 
     private void probe() {
-        post(List.of());
+        post(encode(List.of()), timeoutMillis, result -> {
+            if (!isAccepted(result)) {
+                detach(describe(result));
+                return;
+            }
+            if (warned) {
+                LOG.info("the node accepts posts at {} again", shownUrl);
+                warned = false;
+            }
+            if (inbox == null) {
+                inbox = attachment.attach(false);
+                inbox.setConsumer(consumer);
+            }
+            postNext();
+        });
     }
 
-    private void post(List<Envelope> messages) {
-        int count = messages.size();
+    private void postMessages(NodeInbox source, List<Envelope> messages) {
+        post(encode(messages), timeoutMillis, result -> {
+            if (isInDoubt(result)) {
+                source.recordInDoubt(messages.size());
+            } else if (!isAccepted(result)) {
+                source.recordRejected(messages);
+            }
+            continueAfter(result);
+        });
+    }
+
+    private void postSnapshot(NodeInbox source, ReceivedSnapshot snapshot) {
+        SnapshotEncoder encoder;
+        try {
+            encoder = SnapshotEncoder.frame(snapshot);
+        } catch (IOException e) {
+            source.recordRejectedSnapshot();
+            snapshot.fail(e);
+            probe();
+            return;
+        }
+        // Only the idle timeout applies, because the size is unbounded.
+        post(new SnapshotContent(encoder), 0, result -> {
+            if (isAccepted(result)) {
+                snapshot.succeed();
+            } else {
+                if (isInDoubt(result)) {
+                    source.recordInDoubt(1);
+                } else {
+                    source.recordRejectedSnapshot();
+                }
+                snapshot.fail(new IOException("the node did not accept the snapshot: " + describe(result)));
+            }
+            continueAfter(result);
+        });
+    }
+
+    private void continueAfter(Result result) {
+        if (isAccepted(result)) {
+            postNext();
+        } else if (status(result) == 0) {
+            detach(describe(result));
+        } else {
+            warnings.warn("the node rejected a post at {}: {}", shownUrl, describe(result));
+            probe();
+        }
+    }
+
+    private void detach(String reason) {
+        if (inbox != null) {
+            attachment.detach(inbox, reason);
+        }
+        forgetInbox();
+        if (!warned && !closed) {
+            warned = warnings.warn("cannot post to the node at {}: {}; retrying", shownUrl, reason);
+        }
+        later(PROBE_INTERVAL_MILLIS, this::probe);
+    }
+
+    private void forgetInbox() {
+        if (inbox != null && deferred != null) {
+            inbox.recordRejected(List.of(deferred));
+        }
+        inbox = null;
+        deferred = null;
+    }
+
+    private org.eclipse.jetty.client.Request.Content encode(List<Envelope> messages) {
         frames.clear();
         messages.forEach(frames::add);
         List<ByteBuffer> body = new ArrayList<>();
         for (ByteBuffer next = frames.next(); next != null; next = frames.next()) {
             body.add(next);
         }
+        return new ByteBufferRequestContent(FrameBatch.CONTENT_TYPE, body);
+    }
+
+    private void post(
+            org.eclipse.jetty.client.Request.Content body, long totalTimeoutMillis, Consumer<Result> completion) {
         // Jetty rejects a URL whose host has an underscore, as containers have, but accepts that host by itself.
         UrlHost host = UrlHost.of(url);
         String target = url.getRawPath() + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
         http.POST(url.getScheme() + "://localhost" + (host.port() < 0 ? "" : ":" + host.port()) + target)
                 .host(host.name())
-                .timeout(timeoutMillis, TimeUnit.MILLISECONDS)
+                .timeout(totalTimeoutMillis, TimeUnit.MILLISECONDS)
                 .headers(headers ->
                         token.ifPresent(file -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + file.get())))
-                .body(new ByteBufferRequestContent(FrameBatch.CONTENT_TYPE, body))
-                .send(result -> completed(result, count));
+                .body(body)
+                .send(completion::accept);
     }
 
-    private void completed(Result result, int messages) {
-        // 2xx means that the node has the messages, even if the rest of the response does not arrive.
-        int status = result.getResponse() == null ? 0 : result.getResponse().getStatus();
-        attached = HttpStatus.isSuccess(status);
-        if (attached) {
-            if (warned) {
-                LOG.info("the node accepts posts at {} again", shownUrl);
-                warned = false;
-            }
-            postNext();
-            return;
-        }
-        if (status == 0 && result.getRequest().getConnection() != null) {
-            inbox.doubted(messages);
-        } else {
-            inbox.rejected(messages);
-        }
-        if (closed) {
-            return;
-        }
-        if (!warned) {
-            warned = warnings.warn(
-                    "the node does not accept posts at {}: {}; messages wait until it does",
-                    shownUrl,
-                    status == 0 ? Errors.describe(result.getFailure()) : "status " + status);
-        }
-        http.getScheduler().schedule(this::probe, PROBE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    /** Returns the HTTP status, or 0 if there was no response. */
+    private static int status(Result result) {
+        return result.getResponse() == null ? 0 : result.getResponse().getStatus();
+    }
+
+    /** Status 2xx means that the node has the messages, even if the rest of the response does not arrive. */
+    private static boolean isAccepted(Result result) {
+        return HttpStatus.isSuccess(status(result));
+    }
+
+    private static boolean isInDoubt(Result result) {
+        return status(result) == 0 && result.getRequest().getConnection() != null;
+    }
+
+    private static String describe(Result result) {
+        return status(result) == 0 ? Errors.describe(result.getFailure()) : "status " + status(result);
     }
 
     @Override
@@ -212,6 +346,39 @@ public final class CallbackPoster implements NodeLink, NodeInbox.Listener {
             http.stop();
         } catch (Exception e) {
             LOG.warn("the client of the callback did not stop cleanly", e);
+        }
+    }
+
+    /** Streams a snapshot as a request body. The client's threads serve only this node, so they may wait for the disk. */
+    private record SnapshotContent(SnapshotEncoder encoder) implements org.eclipse.jetty.client.Request.Content {
+        @Override
+        public String getContentType() {
+            return FrameBatch.CONTENT_TYPE;
+        }
+
+        @Override
+        public long getLength() {
+            return encoder.frameBytes();
+        }
+
+        @Override
+        public Content.Chunk read() {
+            try {
+                ByteBuffer piece = encoder.next();
+                return piece == null ? Content.Chunk.EOF : Content.Chunk.from(piece, false);
+            } catch (IOException e) {
+                return Content.Chunk.from(e);
+            }
+        }
+
+        @Override
+        public void demand(Runnable readable) {
+            readable.run();
+        }
+
+        @Override
+        public void fail(Throwable cause) {
+            // The request's completion fails the snapshot.
         }
     }
 

@@ -1,43 +1,54 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.events.Coalescer;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
-/** Reports the drops of groups to the node in few events of limited size. Thread-safe. */
-public final class DroppedGroups {
-    /** A tick of most Raft libraries. Until it learns of a drop, a leader goes on sending entries after the gap. */
+/** Reports dropped messages to the node's Raft, coalesced into few events of limited size. Thread-safe. */
+public final class DropReports {
+    /** One tick of most Raft libraries. Until it learns of a drop, a leader keeps sending entries after the gap. */
     private static final long INTERVAL_MILLIS = 100;
 
-    /** Keeps an event below 6 KB, and all that are kept below 6 MB. */
+    /** Keeps an event below 6 KB, and all retained events below 6 MB. */
     static final int MAX_GROUPS = 256;
 
-    private final Coalescer<Cause, Set<Long>> drops;
+    private final Coalescer<DropReason, Map<MemberId, Set<Long>>> drops;
     private final Coalescer.Later later;
 
-    private record Cause(MemberId peer, DropReason reason) {}
-
-    public DroppedGroups(NodeEvents events, Coalescer.Later later) {
+    public DropReports(NodeEvents events, Coalescer.Later later) {
         this.later = later;
-        drops = new Coalescer<>(INTERVAL_MILLIS, DroppedGroups::addAll, (cause, count, total, groups) -> {
-            List<Long> all = List.copyOf(groups);
-            for (int from = 0; from < all.size(); from += MAX_GROUPS) {
-                events.groupsDropped(
-                        cause.peer, cause.reason, all.subList(from, Math.min(from + MAX_GROUPS, all.size())));
-            }
-        });
+        drops = new Coalescer<>(
+                INTERVAL_MILLIS,
+                DropReports::merge,
+                (reason, count, total, byPeer) -> byPeer.forEach((peer, groups) -> emit(events, peer, reason, groups)));
     }
 
-    private static Set<Long> addAll(Set<Long> groups, Set<Long> more) {
-        groups.addAll(more);
-        return groups;
+    private static Map<MemberId, Set<Long>> merge(Map<MemberId, Set<Long>> all, Map<MemberId, Set<Long>> more) {
+        more.forEach((peer, groups) ->
+                all.computeIfAbsent(peer, any -> new LinkedHashSet<>()).addAll(groups));
+        return all;
     }
 
-    /** Messages of a group to a peer were dropped. */
+    private static void emit(NodeEvents events, MemberId peer, DropReason reason, Set<Long> groups) {
+        if (groups.remove(Envelope.NO_GROUP)) {
+            events.unreachable(peer);
+        }
+        List<Long> all = List.copyOf(groups);
+        for (int from = 0; from < all.size(); from += MAX_GROUPS) {
+            events.groupsDropped(peer, reason, all.subList(from, Math.min(from + MAX_GROUPS, all.size())));
+        }
+    }
+
+    /** Reports a dropped message to its group or, without a group, as an unreachable peer. */
     public void add(MemberId peer, long group, DropReason reason) {
-        drops.add(new Cause(peer, reason), new LinkedHashSet<>(List.of(group)), later);
+        Map<MemberId, Set<Long>> drop = new HashMap<>();
+        drop.put(peer, new LinkedHashSet<>(List.of(group)));
+        drops.add(reason, drop, later);
     }
 }

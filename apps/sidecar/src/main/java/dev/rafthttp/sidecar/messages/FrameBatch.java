@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
 import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,5 +34,10 @@ public final class FrameBatch implements MessageBatch {
     @Override
     public void clear() {
         buffer.clear();
+    }
+
+    @Override
+    public SnapshotEncoder encode(ReceivedSnapshot snapshot) throws IOException {
+        return SnapshotEncoder.frame(snapshot);
     }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.json.MessageJson;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -37,5 +38,10 @@ final class JsonBatch implements MessageBatch {
     public void clear() {
         lines.reset();
         taken = false;
+    }
+
+    @Override
+    public SnapshotEncoder encode(ReceivedSnapshot snapshot) throws IOException {
+        return SnapshotEncoder.json(snapshot);
     }
 }

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,4 +15,7 @@ interface MessageBatch extends NodeInbox.Batch {
 
     /** Empties the batch. To be called only when no piece is being written. */
     void clear();
+
+    /** Starts encoding a snapshot in the same format. May block. */
+    SnapshotEncoder encode(ReceivedSnapshot snapshot) throws IOException;
 }

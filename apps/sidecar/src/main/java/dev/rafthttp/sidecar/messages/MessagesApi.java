@@ -16,15 +16,24 @@ import org.eclipse.jetty.util.Callback;
 public final class MessagesApi extends Handler.Abstract {
     private final Outgoing outgoing;
     private final NodeLink link;
+    private final LargeSnapshot.Factory largeSnapshots;
 
-    public MessagesApi(Outgoing outgoing, NodeLink link) {
+    public MessagesApi(Outgoing outgoing, LargeSnapshot.Factory largeSnapshots, NodeLink link) {
+        this.largeSnapshots = largeSnapshots;
         this.outgoing = outgoing;
         this.link = link;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        if (!Request.getPathInContext(request).equals("/v1/messages")) {
+        String path = Request.getPathInContext(request);
+        if (path.equals("/v1/messages/snapshots")) {
+            if (Json.isAllowed(request, response, callback, "GET", "HEAD")) {
+                link.readSnapshots(request, response, callback);
+            }
+            return true;
+        }
+        if (!path.equals("/v1/messages")) {
             return false;
         }
         if (HttpMethod.POST.is(request.getMethod())) {
@@ -37,7 +46,7 @@ public final class MessagesApi extends Handler.Abstract {
 
     private void post(Request request, Response response, Callback callback) {
         outgoing.track(request);
-        PostedMessages posted = new PostedMessages(outgoing, request, response, callback);
+        PostedMessages posted = new PostedMessages(outgoing, largeSnapshots, request, response, callback);
         if (outgoing.isClosing()) {
             posted.refuse(HttpStatus.SERVICE_UNAVAILABLE_503, "the sidecar is closing: expected no more messages");
             return;

@@ -47,7 +47,8 @@ public final class NodeEvents {
     private record Delay(MemberId peer, double score, long delayNanos, long usualNanos, int lostStreams) {}
 
     /** @param replica in a group, the {@code to} of the MsgSnap */
-    private record SnapshotEnd(MemberId peer, String status, Optional<String> group, Optional<String> replica) {}
+    private record SnapshotEnd(
+            MemberId peer, String status, Optional<String> group, Optional<String> replica, Optional<String> error) {}
 
     private record Drops(MemberId peer, DropReason reason, List<String> groups) {}
 
@@ -76,8 +77,8 @@ public final class NodeEvents {
         outages.add("unreachable", peer.toString(), new Peer(peer));
     }
 
-    /** The sending of a snapshot has ended. */
-    public void snapshot(Envelope snapshot, SnapshotStatus status) {
+    /** Reports the result of sending a snapshot, and the cause of a failure if it is known. */
+    public void snapshot(Envelope snapshot, SnapshotStatus status, Optional<String> error) {
         MemberId peer = snapshot.peer();
         long group = snapshot.group();
         long replica = snapshot.message().getTo();
@@ -89,7 +90,8 @@ public final class NodeEvents {
                         peer,
                         status.name().toLowerCase(Locale.ROOT),
                         inGroup,
-                        inGroup.map(any -> Long.toUnsignedString(replica))));
+                        inGroup.map(any -> Long.toUnsignedString(replica)),
+                        error));
     }
 
     /** Messages of some groups to a peer were dropped. Raft finds a gap without this event too, so it never counts as missed. */
@@ -135,6 +137,11 @@ public final class NodeEvents {
     public void snapshotEnded(String id, JsonObject data) {
         progress.forget(id);
         snapshots.add(SNAPSHOT_PROGRESS, data);
+    }
+
+    /** Forgets the progress of an upload that never started. */
+    public void snapshotWithdrawn(String id) {
+        progress.forget(id);
     }
 
     /** A snapshot is arriving from a peer. */

@@ -16,12 +16,13 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Received messages that wait for the node, in a {@link FairQueue}. So a peer or group that sends more than the node
+ * Received messages that wait for one node process, in a {@link FairQueue}. So a peer or group that sends more than the node
  * reads does not delay the others, and data does not delay heartbeats. While the node keeps up, messages bypass the
  * queue.
  *
@@ -29,6 +30,9 @@ import java.util.function.Consumer;
  * wait for capacity, and that stream or post is not read. Data leaves a quarter of the inbox to urgent messages.
  *
  * <p>Groups have the same bounds again, and never hold a stream. What does not fit is dropped from a congested group.
+ *
+ * <p>Snapshots wait in a separate queue, which needs no bound because each one keeps its post or upload open. They go to
+ * the snapshot consumer if there is one, and otherwise to the main consumer.
  *
  * <p>Any thread may put; one consumer at a time takes. Guarded by its own lock, which is not held while the consumer is
  * called, or while a stage is completed.
@@ -40,6 +44,8 @@ public final class NodeInbox {
     private final int maxMessages;
     private final long maxBytes;
 
+    private final boolean inlinesData;
+    private final NodeCounters counters;
     private final Consumer<Envelope> dropped;
 
     /** Also has the messages that are backpressured, so that they have their turn. */
@@ -55,23 +61,11 @@ public final class NodeInbox {
     private int backpressured;
     private int messagesInGroups;
     private boolean closed;
-    private long inDoubt;
-    private long rejected;
+    /** Modified under the lock. Concurrent, so that the message path can check it without the lock. */
+    private final Queue<ReceivedSnapshot> snapshots = new ConcurrentLinkedQueue<>();
 
-    private final AtomicLong taken = new AtomicLong();
-    private volatile Listener consumer = () -> {};
-
-    /**
-     * The status of the inbox.
-     *
-     * @param messages how many messages wait for the node
-     * @param bytes their size
-     * @param backpressured how many more messages wait for capacity: one for each stream and post that is not read meanwhile
-     * @param taken how many messages were handed over to the node since the start
-     * @param inDoubt how many of these were being written when the reader's connection was lost
-     * @param rejected how many of these were dropped because their post to the node failed
-     */
-    public record Status(int messages, long bytes, int backpressured, long taken, long inDoubt, long rejected) {}
+    private volatile Listener consumer = Listener.NONE;
+    private volatile Listener snapshotConsumer = Listener.NONE;
 
     /** The messages of no group that stay in order among themselves. */
     private record Source(MemberId peer, boolean isData) {
@@ -97,6 +91,11 @@ public final class NodeInbox {
 
     /** Takes the messages. */
     interface Listener {
+        Listener NONE = () -> {};
+
+        /** Called when the inbox has been closed, or when this consumer has been replaced. Must not block. */
+        default void close() {}
+
         /** A message waits. Called on the thread that brought it. Must not block. */
         void signal();
 
@@ -118,16 +117,12 @@ public final class NodeInbox {
     }
 
     /**
-     * An inbox for {@link #MAX_MESSAGES} messages.
-     *
-     * @param maxBytes how many bytes may wait, 1 or more
-     * @param dropped gets the messages of groups that do not fit, without the lock
+     * @param inlinesData whether the node wants separate snapshot data inside its MsgSnap
+     * @param dropped receives the messages that are lost although the node stays attached. Called without the lock
      */
-    public NodeInbox(long maxBytes, Consumer<Envelope> dropped) {
-        this(MAX_MESSAGES, maxBytes, dropped);
-    }
-
-    NodeInbox(int maxMessages, long maxBytes, Consumer<Envelope> dropped) {
+    NodeInbox(int maxMessages, long maxBytes, boolean inlinesData, NodeCounters counters, Consumer<Envelope> dropped) {
+        this.inlinesData = inlinesData;
+        this.counters = counters;
         this.queue = new FairQueue(maxMessages, maxBytes, System::nanoTime);
         this.dropped = dropped;
         this.maxMessages = maxMessages;
@@ -140,19 +135,18 @@ public final class NodeInbox {
      *
      * @param envelope has the peer whose stream or post brought the message
      * @return {@link RaftCallback#TAKEN} unless the message is backpressured. Otherwise a stage that is completed when
-     *     there is capacity or the message is taken, on the thread that takes messages
-     * @throws RejectedExecutionException if the sidecar is closing. The stage is then completed with the same exception
+     *     there is capacity or the message is taken, on the thread that takes messages. It fails if the inbox is closed
      */
-    public CompletionStage<Void> put(Envelope envelope) {
+    CompletionStage<Void> put(Envelope envelope) {
         if (isOpenAndEmpty() && consumer.takeDirectly(envelope)) {
-            taken.incrementAndGet();
+            counters.taken.increment();
             return RaftCallback.TAKEN;
         }
         List<Envelope> lost = new ArrayList<>();
         CompletionStage<Void> admitted = RaftCallback.TAKEN;
         synchronized (this) {
             if (closed) {
-                throw closing();
+                return counters.discard();
             }
             if (envelope.group() == Envelope.NO_GROUP) {
                 admitted = addWithBackpressure(envelope);
@@ -182,8 +176,28 @@ public final class NodeInbox {
         return admitted;
     }
 
-    private static RejectedExecutionException closing() {
-        return new RejectedExecutionException("the sidecar is closing, and takes no more messages for its node");
+    /** Queues a snapshot, or fails it if the inbox is closed. */
+    void put(ReceivedSnapshot snapshot) {
+        boolean isQueued;
+        synchronized (this) {
+            isQueued = !closed && snapshots.add(snapshot);
+        }
+        if (isQueued) {
+            snapshotTarget().signal();
+        } else {
+            counters.discarded.increment();
+            snapshot.fail(NodeCounters.detached());
+        }
+    }
+
+    private Listener snapshotTarget() {
+        Listener separate = snapshotConsumer;
+        return separate.equals(Listener.NONE) ? consumer : separate;
+    }
+
+    /** Returns whether the node wants separate snapshot data inside its MsgSnap. */
+    public boolean inlinesData() {
+        return inlinesData;
     }
 
     private void count(Share share, int more, long weight) {
@@ -197,10 +211,57 @@ public final class NodeInbox {
         return messages == 0 || (messages < source.partOf(maxMessages) && bytes + weight <= source.partOf(maxBytes));
     }
 
-    /** Sets the consumer. */
-    void consumer(Listener next) {
-        consumer = next;
-        next.signal();
+    /** Sets the main consumer. Call once. */
+    void setConsumer(Listener listener) {
+        consumer = listener;
+        start(listener);
+    }
+
+    /** Sends snapshots to their own consumer, and closes the previous one. */
+    void setSnapshotConsumer(Listener listener) {
+        Listener previous;
+        synchronized (this) {
+            previous = snapshotConsumer;
+            snapshotConsumer = listener;
+        }
+        previous.close();
+        start(listener);
+    }
+
+    /** Sends snapshots to the main consumer again, unless this snapshot consumer has been replaced. */
+    void removeSnapshotConsumer(Listener listener) {
+        synchronized (this) {
+            if (snapshotConsumer.equals(listener)) {
+                snapshotConsumer = Listener.NONE;
+            }
+        }
+        consumer.signal();
+    }
+
+    private void start(Listener listener) {
+        if (isClosed()) {
+            listener.close();
+        } else {
+            listener.signal();
+        }
+    }
+
+    /** Returns whether a consumer has anything to take. */
+    synchronized boolean hasWorkFor(Listener listener) {
+        return (listener.equals(consumer) && !isEmpty()) || hasSnapshotFor(listener);
+    }
+
+    boolean hasSnapshotFor(Listener listener) {
+        return !snapshots.isEmpty() && listener.equals(snapshotTarget());
+    }
+
+    /** Dequeues the next snapshot for a consumer, which must complete it. Returns null if there is none. */
+    synchronized @Nullable ReceivedSnapshot takeSnapshot(Listener listener) {
+        if (!hasSnapshotFor(listener)) {
+            return null;
+        }
+        counters.taken.increment();
+        return snapshots.remove();
     }
 
     /**
@@ -218,7 +279,7 @@ public final class NodeInbox {
             }
             some.forEach(batch::add);
         } catch (RuntimeException | Error e) {
-            doubted(some.size());
+            recordInDoubt(some.size());
             throw e;
         } finally {
             // In any case, because the peers of these messages are backpressured.
@@ -233,21 +294,18 @@ public final class NodeInbox {
             int weight = Messages.weight(envelope.message());
             if (envelope.group() != Envelope.NO_GROUP) {
                 messagesInGroups--;
-            } else if (!leaves(Source.of(envelope), weight, admitted)) {
-                continue;
+            } else {
+                onDequeue(Source.of(envelope), weight, admitted);
             }
-            taken.incrementAndGet();
+            counters.taken.increment();
             budget -= weight + NodeFrames.overhead(envelope.group());
             some.add(envelope);
         }
     }
 
-    /** Counts a message that the queue has given. Returns false if {@link #close} has rejected it. */
-    private boolean leaves(Source source, int weight, List<CompletableFuture<Void>> admitted) {
-        Share share = shares.get(source);
-        if (share == null || (share.messages == 0 && share.backpressured.isEmpty())) {
-            return false;
-        }
+    /** Updates the counters for a dequeued message of no group. */
+    private void onDequeue(Source source, int weight, List<CompletableFuture<Void>> admitted) {
+        Share share = Objects.requireNonNull(shares.get(source));
         if (share.messages == 0) {
             // Other peers have filled the inbox. The message needs no capacity, because it leaves at once.
             admit(share, admitted);
@@ -256,7 +314,6 @@ public final class NodeInbox {
         if (share.messages == 0 && share.backpressured.isEmpty()) {
             shares.remove(source);
         }
-        return true;
     }
 
     /**
@@ -290,43 +347,66 @@ public final class NodeInbox {
         return !closed && isEmpty();
     }
 
+    synchronized boolean isClosed() {
+        return closed;
+    }
+
+    /** Returns whether no message is queued, apart from snapshots. */
     synchronized boolean isEmpty() {
-        return size() == 0 && backpressured == 0;
+        return messages + messagesInGroups + backpressured == 0;
     }
 
-    /** How many messages wait for the node. */
-    public synchronized int size() {
-        return messages + messagesInGroups;
+    /** Returns the number of queued messages, including snapshots. */
+    synchronized int size() {
+        return messages + messagesInGroups + snapshots.size();
     }
 
-    /**
-     * The reader's connection was lost while these messages were being written. Nobody knows whether the reader has
-     * them.
-     */
-    synchronized void doubted(long count) {
-        inDoubt += count;
+    /** Returns the size of the queued messages in bytes. */
+    synchronized long bytes() {
+        return bytes + queue.bytes();
     }
 
-    /** A post with these messages could not be sent, or got a status other than 2xx. */
-    synchronized void rejected(long count) {
-        rejected += count;
+    /** Returns the number of messages that wait for queue space. */
+    synchronized int backpressured() {
+        return backpressured;
     }
 
-    public synchronized Status status() {
-        return new Status(size(), bytes + queue.bytes(), backpressured, taken.get(), inDoubt, rejected);
+    /** Counts messages that were being written when the node's connection was lost. */
+    void recordInDoubt(long count) {
+        counters.inDoubt.add(count);
     }
 
-    /** Refuses all further messages. The stages of messages that wait for capacity fail. */
-    public void close() {
-        List<CompletableFuture<Void>> refused = new ArrayList<>();
+    /** Counts messages that the node has certainly not accepted, and reports them to their senders. */
+    void recordRejected(List<Envelope> envelopes) {
+        counters.rejected.add(envelopes.size());
+        envelopes.forEach(dropped);
+    }
+
+    /** Counts a snapshot that the node has certainly not accepted. */
+    void recordRejectedSnapshot() {
+        counters.rejected.increment();
+    }
+
+    /** Discards all messages, fails the stages of those that wait, and closes the consumers. */
+    void close() {
+        List<CompletableFuture<Void>> waiting = new ArrayList<>();
+        List<ReceivedSnapshot> undelivered;
         synchronized (this) {
             closed = true;
-            for (Share share : shares.values()) {
-                share.backpressured.forEach(each -> refused.add(each.admitted));
-                share.backpressured.clear();
-            }
+            counters.discarded.add(queue.drain().size() + (long) snapshots.size());
+            shares.values().forEach(share -> share.backpressured.forEach(each -> waiting.add(each.admitted)));
+            shares.clear();
+            undelivered = List.copyOf(snapshots);
+            snapshots.clear();
+            messages = 0;
+            messagesInGroups = 0;
             backpressured = 0;
+            bytes = 0;
         }
-        refused.forEach(stage -> stage.completeExceptionally(closing()));
+        RejectedExecutionException cause = NodeCounters.detached();
+        waiting.forEach(stage -> stage.completeExceptionally(cause));
+        undelivered.forEach(snapshot -> snapshot.fail(cause));
+        consumer.close();
+        snapshotConsumer.close();
     }
 }

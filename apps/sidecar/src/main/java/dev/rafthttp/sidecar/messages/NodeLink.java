@@ -4,22 +4,22 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Brings received messages to the node. Either the node reads them, or they are posted to it. Any thread. */
+/** Delivers received messages to the node, which either reads them or has them posted to it. Thread-safe. */
 public interface NodeLink extends AutoCloseable {
-    /** Begins to deliver. */
+    /** Starts delivering. */
     void start();
 
-    /** Whether the node takes messages, as far as is known. */
-    boolean isAttached();
-
-    /** What must happen before {@link #isAttached} becomes true, for people. */
+    /** Describes what must happen for a node to be attached. */
     String expected();
 
-    /** Whether all messages that were taken from the inbox have been handed over. */
+    /** Returns whether all messages that were taken from the inbox have been handed over. */
     boolean isIdle();
 
     /** Handles {@code GET /v1/messages}. */
     void read(Request request, Response response, Callback callback);
+
+    /** Handles {@code GET /v1/messages/snapshots}. */
+    void readSnapshots(Request request, Response response, Callback callback);
 
     @Override
     void close();

@@ -15,7 +15,11 @@ import java.util.function.Supplier;
 
 /** The way of one message through the fault injector, from the node to a peer or from a peer to the node. */
 public record NodePath(
-        StreamControl streams, Direction direction, RoutedMessage routed, Supplier<CompletionStage<Void>> onward)
+        StreamControl streams,
+        Direction direction,
+        RoutedMessage routed,
+        Supplier<CompletionStage<Void>> onward,
+        Runnable lost)
         implements MessagePath {
 
     @Override
@@ -32,6 +36,6 @@ public record NodePath(
 
     @Override
     public void dropped(Message message, String reason) {
-        // The rule has counted it, and the transport has no part in it.
+        lost.run();
     }
 }

@@ -5,6 +5,7 @@ import dev.rafthttp.admin.http.ConnectionWatch;
 import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import dev.rafthttp.support.Errors;
+import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
@@ -20,14 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles one {@code GET /v1/messages}: writes the messages of the inbox into the response.
+ * Writes the messages of an inbox into the response to {@code GET /v1/messages}, or only its snapshots into the response to {@code GET /v1/messages/snapshots}.
+ *
  *
  * <p>The reader has no thread of its own. It has a token, {@link #draining}, as a lane of the transport does. The owner
  * of the token owns the batch and the response. An event loop that brings messages to an idle reader writes them
  * itself, once, when it has read all its connections. Any other thread leaves them to the executor, and goes on
- * reading.
+ * reading. Snapshots are always encoded on the executor, because they are read from disk.
  */
-final class NodeReader implements Callback {
+final class NodeReader implements Callback, NodeInbox.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReader.class);
 
     /** How many writes in a row, of at most 64 KiB each, an event loop makes before the executor takes over. */
@@ -35,6 +37,7 @@ final class NodeReader implements Callback {
 
     private final NodeInbox inbox;
     private final MessageBatch batch;
+    private final boolean snapshotsOnly;
     private final Response response;
     private final Callback exchange;
     private final EndPoint connection;
@@ -62,8 +65,11 @@ final class NodeReader implements Callback {
     // Belong to the owner of the token.
     private long collectedBytes;
     private int batchMessages;
+    private @Nullable SnapshotWrite snapshot;
     private boolean broken;
     private @Nullable Throwable error;
+
+    private record SnapshotWrite(ReceivedSnapshot received, SnapshotEncoder encoder) {}
 
     private enum Write {
         NONE,
@@ -76,6 +82,7 @@ final class NodeReader implements Callback {
     NodeReader(
             NodeInbox inbox,
             MessageBatch batch,
+            boolean snapshotsOnly,
             Response response,
             Callback exchange,
             EndPoint connection,
@@ -83,6 +90,7 @@ final class NodeReader implements Callback {
             Consumer<NodeReader> hungUp) {
         this.inbox = inbox;
         this.batch = batch;
+        this.snapshotsOnly = snapshotsOnly;
         this.response = response;
         this.exchange = exchange;
         this.connection = connection;
@@ -98,8 +106,8 @@ final class NodeReader implements Callback {
         watch.start();
     }
 
-    /** A message waits. Called on the thread that brought it. Does not block. */
-    void signal() {
+    @Override
+    public void signal() {
         if (!draining.get() && draining.compareAndSet(false, true)) {
             if (EventLoop.isCurrent()) {
                 EventLoop.defer(drainTurn);
@@ -113,7 +121,8 @@ final class NodeReader implements Callback {
      * Adds a message to the write that the current event loop makes after its reads. False on any other thread, while
      * an earlier write is under way, and when the batch is full.
      */
-    boolean collect(Envelope envelope) {
+    @Override
+    public boolean takeDirectly(Envelope envelope) {
         if (!Thread.currentThread().equals(collector)) {
             if (!EventLoop.isCurrent() || !draining.compareAndSet(false, true)) {
                 return false;
@@ -142,7 +151,8 @@ final class NodeReader implements Callback {
     /**
      * Ends the response. If the client does not read what is being written, closes the connection instead. Any thread.
      */
-    void close() {
+    @Override
+    public void close() {
         if (closed.compareAndSet(false, true)) {
             if (write.get() == Write.IN_FLIGHT) {
                 connection.close();
@@ -164,44 +174,89 @@ final class NodeReader implements Callback {
         collector = null;
         try {
             writeAll(writes);
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             // Otherwise the token would never be free again, and this thread may be one that brings messages.
             abort(e);
         }
     }
 
-    private void writeAll(int writes) {
+    private void writeAll(int writes) throws IOException {
         int left = writes;
         do {
-            ByteBuffer piece = prepare();
-            while (piece != null) {
-                if (!write(piece)) {
-                    return;
-                }
-                if (--left == 0) {
+            while (true) {
+                if (left-- == 0 || (isSnapshotNext() && EventLoop.isCurrent())) {
                     executor.execute(drainAll);
                     return;
                 }
-                piece = prepare();
+                ByteBuffer piece = nextPiece();
+                if (piece == null) {
+                    break;
+                }
+                if (!write(piece)) {
+                    return;
+                }
             }
             if (closed.get()) {
                 finish();
                 return;
             }
             draining.set(false);
-        } while ((closed.get() || !inbox.isEmpty()) && draining.compareAndSet(false, true));
+        } while ((closed.get() || inbox.hasWorkFor(this)) && draining.compareAndSet(false, true));
     }
 
-    /** The next piece to write; null if there is none, or if the response is to end. */
-    private @Nullable ByteBuffer prepare() {
-        ByteBuffer piece = broken ? null : batch.next();
-        if (piece == null && !closed.get()) {
-            batch.clear();
-            batchMessages = 0;
-            batchMessages = inbox.take(batch);
-            piece = batch.next();
+    private boolean isSnapshotNext() {
+        return snapshot != null || inbox.hasSnapshotFor(this);
+    }
+
+    /** Returns the next piece to write, or null if there is none. Batches and snapshots alternate. */
+    private @Nullable ByteBuffer nextPiece() throws IOException {
+        if (broken) {
+            return null;
         }
-        return piece;
+        SnapshotWrite current = snapshot;
+        if (current != null) {
+            ByteBuffer piece = current.encoder.next();
+            if (piece != null) {
+                broken = closed.get();
+                return broken ? null : piece;
+            }
+            snapshot = null;
+            current.received.succeed();
+            return nextBatch();
+        }
+        ByteBuffer piece = batch.next();
+        if (piece != null) {
+            return piece;
+        }
+        batch.clear();
+        batchMessages = 0;
+        if (!closed.get() && !EventLoop.isCurrent() && startSnapshot()) {
+            return nextPiece();
+        }
+        return nextBatch();
+    }
+
+    private boolean startSnapshot() throws IOException {
+        ReceivedSnapshot next = inbox.takeSnapshot(this);
+        if (next == null) {
+            return false;
+        }
+        try {
+            snapshot = new SnapshotWrite(next, batch.encode(next));
+            return true;
+        } catch (IOException | RuntimeException | Error e) {
+            inbox.recordRejectedSnapshot();
+            next.fail(e);
+            throw e;
+        }
+    }
+
+    private @Nullable ByteBuffer nextBatch() {
+        if (snapshotsOnly || closed.get()) {
+            return null;
+        }
+        batchMessages = inbox.take(batch);
+        return batch.next();
     }
 
     /** Writes a piece. Returns false if the write is still under way; its completion then owns the token. */
@@ -249,13 +304,17 @@ final class NodeReader implements Callback {
     private void finish() {
         hungUp.accept(this);
         if (broken) {
-            inbox.doubted(batchMessages);
+            connection.close();
+            inbox.recordInDoubt(snapshot == null ? batchMessages : 1);
+        }
+        if (snapshot != null) {
+            snapshot.received.fail(NodeCounters.detached());
         }
         watch.stop();
         Throwable cause = error;
         if (cause == null) {
             exchange.succeeded();
-            LOG.info("reader at {} {}", address, broken ? "went away" : "ended");
+            LOG.debug("reader at {} {}", address, broken ? "went away" : "ended");
         } else {
             exchange.failed(cause);
             // The guard of all requests has logged an Error, with its trace.

@@ -1,9 +1,12 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.admin.http.RejectedRequestException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the JSON objects in a body, which follow each other with white space between them, such as one per line. The
@@ -14,10 +17,19 @@ final class ObjectSplitter {
     /** What a value becomes beside its text: an element of Gson's tree, its place in a map or list, and an entry. */
     private static final int VALUE_BYTES = 128;
 
+    /** Enough for the top-level scalar fields of any message. */
+    private static final int OUTLINE_CHARS = 4 << 10;
+
     private final int maxBytes;
     private final NodeFrameDecoder.Memory charge;
     private final Handler handler;
     private ByteArrayOutputStream object = new ByteArrayOutputStream();
+    /** The top level of the current object. It identifies an object that is too large to keep. */
+    private final StringBuilder outline = new StringBuilder();
+
+    /** Why the rest of the current object is skipped; null if it is being collected. */
+    private @Nullable RaftTransportException rejection;
+
     private long values;
     private long offset;
     private long objectStart;
@@ -28,12 +40,19 @@ final class ObjectSplitter {
     /** Takes the objects. */
     interface Handler {
         /**
-         * Takes an object.
+         * Receives an object.
          *
          * @param start its offset in the body
-         * @throws IllegalArgumentException if the object is not what the handler expects
+         * @param outline its text without the contents of nested values, possibly truncated
          */
-        void object(ByteBuffer utf8, long start);
+        void object(ByteBuffer utf8, long start, CharSequence outline);
+
+        /**
+         * Reports an object that was skipped.
+         *
+         * @param cause a {@link FrameTooLargeException} or a {@link MemoryLimitException}
+         */
+        void rejected(CharSequence outline, RaftTransportException cause);
     }
 
     /**
@@ -49,8 +68,7 @@ final class ObjectSplitter {
     /**
      * Consumes the bytes up to the end, or up to the first error.
      *
-     * @throws RejectedRequestException if an object is above the limit
-     * @throws dev.rafthttp.MemoryLimitException if there is no capacity for it now
+     *
      * @throws IllegalArgumentException if there is something other than an object. It names the offset
      */
     void split(ByteBuffer bytes) {
@@ -59,6 +77,9 @@ final class ObjectSplitter {
             byte next = bytes.get();
             boolean isWithin = depth > 0;
             if (isWithin) {
+                if (depth == 1 && outline.length() < OUTLINE_CHARS) {
+                    outline.append((char) (next & 0xFF));
+                }
                 within(next);
             } else {
                 begin(next);
@@ -66,11 +87,7 @@ final class ObjectSplitter {
             }
             if (isWithin && depth == 0) {
                 keep(bytes, from);
-                byte[] whole = object.toByteArray();
-                object = new ByteArrayOutputStream();
-                values = 0;
-                handler.object(ByteBuffer.wrap(whole), objectStart);
-                charge.use(0);
+                endObject();
             }
             offset++;
         }
@@ -79,18 +96,32 @@ final class ObjectSplitter {
         }
     }
 
+    private void endObject() {
+        if (rejection == null) {
+            byte[] whole = object.toByteArray();
+            object = new ByteArrayOutputStream();
+            handler.object(ByteBuffer.wrap(whole), objectStart, outline);
+        } else {
+            handler.rejected(outline, rejection);
+        }
+        rejection = null;
+        outline.setLength(0);
+        values = 0;
+        charge.use(0);
+    }
+
     private void begin(byte next) {
         if (next == '{') {
             depth = 1;
             objectStart = offset;
         } else if (next != ' ' && next != '\n' && next != '\r' && next != '\t') {
-            throw new IllegalArgumentException("there is " + shown(next) + " at offset " + offset
-                    + ": expected JSON objects, each a raftpb.Message, such as one per line");
+            throw new IllegalArgumentException(
+                    "invalid JSON at offset " + offset + ": unexpected " + shown(next) + ", expected an object");
         }
     }
 
     private static String shown(byte next) {
-        return next > ' ' && next <= '~' ? "'" + (char) next + "'" : "a byte 0x%02x".formatted(next);
+        return next > ' ' && next <= '~' ? "character '" + (char) next + "'" : "byte 0x%02x".formatted(next);
     }
 
     private void within(byte next) {
@@ -116,25 +147,37 @@ final class ObjectSplitter {
 
     /** Keeps the part of the object that is in the buffer, up to the buffer's position. */
     private void keep(ByteBuffer bytes, int from) {
-        int count = bytes.position() - from;
-        if (object.size() + count > maxBytes) {
-            throw RejectedRequestException.tooLarge("the object at offset " + objectStart + " has more than " + maxBytes
-                    + " bytes: send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
+        if (rejection != null) {
+            return;
         }
-        charge((long) object.size() + count);
-        byte[] some = new byte[count];
-        bytes.get(from, some);
-        object.writeBytes(some);
+        byte[] part = new byte[bytes.position() - from];
+        try {
+            charge((long) object.size() + part.length);
+        } catch (FrameTooLargeException | MemoryLimitException e) {
+            rejection = e;
+            object = new ByteArrayOutputStream();
+            charge.use(0);
+            return;
+        }
+        bytes.get(from, part);
+        object.writeBytes(part);
     }
 
     private void charge(long bytes) {
+        if (bytes > maxBytes) {
+            throw tooLarge("exceeds the limit of " + maxBytes + " bytes");
+        }
         long parsed = bytes + Math.max(bytes, values * VALUE_BYTES);
         if (parsed > Math.max(2L * maxBytes, PostMemory.FREE_BYTES)) {
-            throw RejectedRequestException.tooLarge("the object at offset " + objectStart + " has " + values
-                    + " values or more, which would take more than " + 2L * maxBytes
-                    + " bytes: send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
+            throw tooLarge("has at least " + values + " values, which exceeds the memory limit of " + 2L * maxBytes
+                    + " bytes");
         }
         charge.use(parsed);
+    }
+
+    private FrameTooLargeException tooLarge(String problem) {
+        return new FrameTooLargeException("JSON object at offset " + objectStart + " " + problem
+                + "; send larger messages as frames, with Content-Type " + FrameBatch.CONTENT_TYPE);
     }
 
     /** Releases the part of an object that it holds. */

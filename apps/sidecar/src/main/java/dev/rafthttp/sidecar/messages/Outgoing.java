@@ -12,13 +12,16 @@ import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.support.Messages;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -32,12 +35,13 @@ public final class Outgoing {
     private final MemberId member;
     private final UnsentMessages unsent;
     private final PostMemory posted;
+    private final SuspensionDetector suspension;
     private final AtomicInteger openPosts = new AtomicInteger();
     private volatile boolean closing;
 
     /**
      * @param member the node's own ID
-     * @param events is told which messages are not sent
+     *
      * @param instruments the tap is shown the messages that are sent. The Raft observer is also shown those that are
      *     dropped, because a campaign that reaches nobody tells the most
      * @param receiveBytes bytes of memory for everything that is received. Posts of the node may take half of it
@@ -46,7 +50,8 @@ public final class Outgoing {
             MemberId member,
             Peers peers,
             StreamControl streams,
-            NodeEvents events,
+            UnsentMessages unsent,
+            SuspensionDetector suspension,
             Instruments instruments,
             long receiveBytes) {
         this.peers = peers;
@@ -55,7 +60,8 @@ public final class Outgoing {
         this.raft = instruments.raft();
         this.faults = instruments.faults().orElse(null);
         this.member = member;
-        this.unsent = new UnsentMessages(events);
+        this.unsent = unsent;
+        this.suspension = suspension;
         this.posted = new PostMemory(receiveBytes / 2);
     }
 
@@ -89,9 +95,8 @@ public final class Outgoing {
             case FROM_MISMATCH ->
                 "from is " + bothWays(message.getFrom()) + ": expected this member, " + bothWays(member.value());
             case FROM_REMOVED -> "from is " + bothWays(message.getFrom()) + ", a member that has been removed";
-            case UNKNOWN_PEER ->
-                (routed.isInGroup() ? "member, or without it to, is " : "to is ") + bothWays(routed.to())
-                        + ": expected one of GET /v1/peers" + meantPeer(routed.to());
+            case EMPTY -> "message is empty";
+            case UNKNOWN_PEER -> "unknown peer " + Long.toHexString(routed.to()) + meantPeer(routed.to());
             default -> "type is " + MessageText.type(message) + ": expected one that Raft sends to other members";
         };
     }
@@ -127,14 +132,40 @@ public final class Outgoing {
         return isQueued;
     }
 
-    private boolean enqueueWith(FaultInjector injector, RoutedMessage routed, Envelope envelope) {
-        NodePath toPeer = new NodePath(streams, Direction.OUTBOUND, routed, () -> {
-            // If there is no capacity, the transport drops the message and reports it.
-            if (streams.enqueue(envelope)) {
-                streams.flush(envelope);
+    private NodePath pathToPeer(RoutedMessage routed) {
+        Supplier<CompletionStage<Void>> send = () -> {
+            // If the queue is full, the transport drops the message and reports it.
+            if (streams.enqueue(routed.toEnvelope())) {
+                streams.flush(routed.toEnvelope());
             }
             return RaftCallback.TAKEN;
-        });
+        };
+        return new NodePath(
+                streams,
+                Direction.OUTBOUND,
+                routed,
+                send,
+                () -> unsent.failIfSnapshot(routed, "dropped by a fault rule"));
+    }
+
+    /** Returns whether a fault rule drops a large snapshot, which has then been reported. */
+    public boolean isLostToFault(RoutedMessage snapshot) {
+        return faults != null && faults.loses(snapshot, pathToPeer(snapshot));
+    }
+
+    /** Tells a group at a peer that the node has dropped its messages. */
+    void overflow(long group, MemberId sender) {
+        streams.backlogFull(new Envelope(
+                sender, group, Message.newBuilder().setType(MessageType.MsgApp).build()));
+    }
+
+    /** Returns how often this process has been suspended. */
+    int suspensions() {
+        return suspension.epoch();
+    }
+
+    private boolean enqueueWith(FaultInjector injector, RoutedMessage routed, Envelope envelope) {
+        NodePath toPeer = pathToPeer(routed);
         if (injector.fault(routed, routed.lane(), toPeer).isPresent()) {
             return true;
         }
@@ -156,6 +187,7 @@ public final class Outgoing {
 
     /** Shows the tap a message that is sent with its data, on a connection of its own. */
     public void sending(RoutedMessage routed) {
+        raft.saw(routed.group(), member.value(), routed.to(), routed.message());
         tap.saw(routed);
     }
 

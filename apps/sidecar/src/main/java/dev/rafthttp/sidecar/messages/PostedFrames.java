@@ -1,21 +1,29 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.util.IO;
+import org.jspecify.annotations.Nullable;
 
-/** Reads the body of a {@code POST /v1/messages} with frames. Each message is sent as soon as all of it has arrived. */
+/** Reads the frames of a {@code POST /v1/messages}. Each message is sent as soon as it is complete. */
 final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
     private final PostedMessages posted;
     private final NodeFrameDecoder decoder;
-    private long offset;
+
+    /** The snapshot that is being written to disk, if any. */
+    private @Nullable LargeSnapshot snapshot;
 
     PostedFrames(PostedMessages posted) {
         this.posted = posted;
@@ -24,8 +32,8 @@ final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
 
     @Override
     public boolean bytes(ByteBuffer arrived) {
-        if (posted.isClosing()) {
-            decoder.close();
+        if (posted.isInterrupted()) {
+            release();
             posted.respondEarly();
             return false;
         }
@@ -34,39 +42,96 @@ final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
             return true;
         } catch (FrameTooLargeException e) {
             refuse(HttpStatus.PAYLOAD_TOO_LARGE_413, String.valueOf(e.getMessage()));
-        } catch (CorruptFrameException | IllegalArgumentException e) {
-            refuse(HttpStatus.BAD_REQUEST_400, String.valueOf(e.getMessage()));
-        } catch (MemoryLimitException e) {
-            decoder.close();
-            posted.refuseForMemory(offset, e);
+            return false;
         } finally {
             posted.flush();
         }
-        return false;
     }
 
     private void refuse(int status, String error) {
-        decoder.close();
+        release();
         posted.refuse(status, error + "; each frame is a big-endian u64 length and that many bytes of a message");
     }
 
-    @Override
-    public boolean message(Message message, int encodedBytes) {
-        return send(RoutedMessage.of(message), encodedBytes);
+    private void release() {
+        decoder.close();
+        IO.close(snapshot);
     }
 
     @Override
-    public boolean envelope(Envelope envelope, int encodedBytes) {
-        return send(RoutedMessage.sentBy(posted.member(), envelope), encodedBytes);
-    }
-
-    private boolean send(RoutedMessage message, int encodedBytes) {
-        posted.send(message, offset);
-        offset += encodedBytes;
+    public boolean message(Message message, int frameBytes) {
+        if (message.getSerializedSize() == 0) {
+            posted.unreadable(
+                    DropReason.EMPTY,
+                    RoutedMessage.of(message),
+                    "message at offset " + decoder.frameOffset() + " is empty");
+        } else {
+            posted.send(RoutedMessage.of(message));
+        }
         return true;
     }
 
-    /** The transport does not block, and neither does a response. */
+    @Override
+    public boolean envelope(Envelope envelope, int frameBytes) {
+        posted.send(RoutedMessage.sentBy(posted.member(), envelope));
+        return true;
+    }
+
+    @Override
+    public void overflow(long group, MemberId member) {
+        posted.overflow(group, member);
+    }
+
+    @Override
+    public NodeFrameDecoder.@Nullable Diversion divert(NodeFrameDecoder.Outline frame) {
+        if (frame.message().getType() != MessageType.MsgSnap) {
+            return null;
+        }
+        LargeSnapshot large = posted.newLargeSnapshot(frame.bytes());
+        snapshot = large;
+        return new NodeFrameDecoder.Diversion() {
+            @Override
+            public void write(ByteBuffer bytes) {
+                large.append(bytes);
+            }
+
+            @Override
+            public void end() {
+                snapshot = null;
+                posted.send(large, route(frame));
+            }
+        };
+    }
+
+    @Override
+    public void rejected(NodeFrameDecoder.Outline frame, RaftTransportException cause) {
+        String error = String.valueOf(cause.getMessage());
+        if (cause instanceof FrameTooLargeException) {
+            posted.unreadable(
+                    DropReason.TOO_LARGE,
+                    route(frame),
+                    error + "; send smaller messages or increase the sidecar's heap");
+        } else if (cause instanceof MemoryLimitException) {
+            posted.unreadable(
+                    DropReason.MEMORY_LIMIT,
+                    route(frame),
+                    "cannot read the message at offset " + frame.offset() + ": " + error);
+        } else {
+            posted.unreadable(DropReason.MALFORMED, route(frame), error);
+        }
+    }
+
+    private RoutedMessage route(NodeFrameDecoder.Outline frame) {
+        return frame.group() == Envelope.NO_GROUP
+                ? RoutedMessage.of(frame.message())
+                : new RoutedMessage(
+                        frame.group(),
+                        posted.member().value(),
+                        NodeFrames.addressee(frame.group(), frame.member(), frame.message()),
+                        frame.message());
+    }
+
+    /** Only a large snapshot blocks, and {@link #dueBytes} moves that off the event loop. */
     @Override
     public boolean mayBlock() {
         return false;
@@ -74,24 +139,25 @@ final class PostedFrames implements RequestBody.Sink, NodeFrameDecoder.Sink {
 
     @Override
     public int dueBytes(int arriving) {
-        return decoder.dueBytes(arriving);
+        return snapshot == null ? decoder.dueBytes(arriving) : Integer.MAX_VALUE;
     }
 
     @Override
     public void end() {
         if (decoder.isAtFrameBoundary()) {
-            decoder.close();
+            release();
             posted.respond();
         } else {
             refuse(
                     HttpStatus.BAD_REQUEST_400,
-                    "the body ends at offset " + decoder.offset() + ", within the frame at offset " + offset);
+                    "the body ends at offset " + decoder.offset() + ", within the frame at offset "
+                            + decoder.frameOffset());
         }
     }
 
     @Override
     public void failed(Throwable cause) {
-        decoder.close();
+        release();
         posted.failed(cause, decoder.offset());
     }
 }

@@ -1,22 +1,32 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.DropReason;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.eclipse.jetty.http.HttpStatus;
 
 /**
  * Reads the body of a {@code POST /v1/messages} with JSON. Each message is sent as soon as its whole object has
  * arrived.
  */
-final class PostedJson implements RequestBody.Sink {
+final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
     /** The largest message in JSON. Larger messages must be sent as frames. */
     static final int MAX_BYTES = Math.min(16 << 20, HeapLimits.OF_JVM.postBytes());
+
+    private static final Pattern ROUTING_FIELD =
+            Pattern.compile("\"(type|from|to|group|member)\"\\s{0,8}:\\s{0,8}\"?(\\w{1,24})");
 
     private final PostedMessages posted;
     private final ObjectSplitter objects;
@@ -24,12 +34,12 @@ final class PostedJson implements RequestBody.Sink {
 
     PostedJson(PostedMessages posted) {
         this.posted = posted;
-        this.objects = new ObjectSplitter(MAX_BYTES, posted.newCharge(), this::send);
+        this.objects = new ObjectSplitter(MAX_BYTES, posted.newCharge(), this);
     }
 
     @Override
     public boolean bytes(ByteBuffer arrived) {
-        if (posted.isClosing()) {
+        if (posted.isInterrupted()) {
             objects.close();
             posted.respondEarly();
             return false;
@@ -40,23 +50,52 @@ final class PostedJson implements RequestBody.Sink {
         } catch (IllegalArgumentException e) {
             objects.close();
             posted.refuse(Json.statusOf(e), String.valueOf(e.getMessage()));
-        } catch (MemoryLimitException e) {
-            objects.close();
-            posted.refuseForMemory(objects.objectStart(), e);
         } finally {
             posted.flush();
         }
         return false;
     }
 
-    private void send(ByteBuffer utf8, long start) {
+    @Override
+    public void object(ByteBuffer utf8, long start, CharSequence outline) {
         isAny = true;
+        RoutedMessage routed;
         try {
-            RoutedMessage message = MessageJson.parseSent(utf8, posted.member());
-            checkType(message.message());
-            posted.send(message, start);
+            routed = MessageJson.parseSent(utf8, posted.member());
+            checkType(routed.message());
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("the object at offset " + start + " is " + e.getMessage(), e);
+            posted.unreadable(
+                    DropReason.MALFORMED, route(outline), "the object at offset " + start + " is " + e.getMessage());
+            return;
+        }
+        Message message = routed.message();
+        if (message.getType() == MessageType.MsgSnap && message.getSerializedSize() > NodeFrames.LARGE_BYTES) {
+            LargeSnapshot large = posted.newLargeSnapshot(message.getSerializedSize());
+            large.append(ByteBuffer.wrap(message.toByteArray()));
+            posted.send(large, routed);
+        } else {
+            posted.send(routed);
+        }
+    }
+
+    @Override
+    public void rejected(CharSequence outline, RaftTransportException cause) {
+        isAny = true;
+        DropReason reason = cause instanceof MemoryLimitException ? DropReason.MEMORY_LIMIT : DropReason.TOO_LARGE;
+        posted.unreadable(reason, route(outline), String.valueOf(cause.getMessage()));
+    }
+
+    /** Finds the type and the addressee of an object that cannot be parsed, so that Raft can be told of the drop. */
+    private RoutedMessage route(CharSequence outline) {
+        String fields = ROUTING_FIELD
+                .matcher(outline)
+                .results()
+                .map(field -> "\"" + field.group(1) + "\":\"" + field.group(2) + "\"")
+                .collect(Collectors.joining(",", "{", "}"));
+        try {
+            return MessageJson.parseSent(StandardCharsets.UTF_8.encode(fields), posted.member());
+        } catch (IllegalArgumentException invalid) {
+            return RoutedMessage.of(Message.getDefaultInstance());
         }
     }
 

@@ -1,17 +1,21 @@
 package dev.rafthttp.sidecar.messages;
 
 import com.google.gson.JsonObject;
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
-import dev.rafthttp.support.RateLimitedLogger;
+import dev.rafthttp.support.Errors;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,141 +28,204 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the messages of one {@code POST /v1/messages}, and responds to it. Belongs to the thread that reads the body.
+ * Sends and counts the messages of one {@code POST /v1/messages}, and responds to it. Belongs to the thread that reads
+ * the body.
  *
- * <p>A message that may not be sent, or whose peer is unknown, is dropped, as is a message whose lane is full. The rest
- * of the body is still read. Bytes that are not a message end the request, because nobody knows where the next message
- * would begin.
+ * <p>A message that cannot be sent fails alone. Only a framing error ends the request, because the start of the next
+ * message is then unknown.
  */
 final class PostedMessages {
-    private static final RateLimitedLogger SHORTAGES = new RateLimitedLogger(PostedMessages.class);
-
     private final Outgoing outgoing;
+    private final LargeSnapshot.Factory largeSnapshots;
     private final Request request;
     private final Response response;
     private final Callback callback;
+    private final int suspensions;
 
-    /** For each reason of a drop, what was wrong with the first such message. */
+    /** For each drop reason, the error of the first such message. */
     private final Map<String, String> reasons = new LinkedHashMap<>();
 
     private final List<Envelope> unflushed = new ArrayList<>();
     private long accepted;
     private long dropped;
+    private @Nullable Failure firstUnreadable;
 
     /** @param reasons absent if nothing was dropped */
     private record Account(
             Optional<String> error, long accepted, long dropped, Optional<Map<String, String>> reasons) {}
 
-    PostedMessages(Outgoing outgoing, Request request, Response response, Callback callback) {
+    private record Failure(int status, String error) {}
+
+    PostedMessages(
+            Outgoing outgoing,
+            LargeSnapshot.Factory largeSnapshots,
+            Request request,
+            Response response,
+            Callback callback) {
         this.outgoing = outgoing;
+        this.largeSnapshots = largeSnapshots;
         this.request = request;
         this.response = response;
         this.callback = callback;
+        this.suspensions = outgoing.suspensions();
+    }
+
+    /** Sends a message, or drops it if it is invalid. */
+    void send(RoutedMessage message) {
+        if (!validate(message)) {
+            return;
+        }
+        if (outgoing.send(message, unflushed)) {
+            accepted++;
+        } else {
+            notQueued(message);
+        }
+    }
+
+    private boolean validate(RoutedMessage message) {
+        DropReason reason = outgoing.check(message);
+        if (reason != null) {
+            drop(reason, message, outgoing.explain(reason, message));
+        }
+        return reason == null;
+    }
+
+    private void notQueued(RoutedMessage message) {
+        dropped++;
+        reasons.computeIfAbsent(
+                "not_queued",
+                any -> "cannot queue the message" + MessageText.ofGroup(message.group()) + " for peer "
+                        + Long.toHexString(message.to()) + "; GET /v1/status counts the reason");
+    }
+
+    /** Starts collecting a MsgSnap of this encoded size on disk. */
+    LargeSnapshot newLargeSnapshot(long bytes) {
+        return largeSnapshots.create(bytes);
     }
 
     /**
-     * Sends a message.
+     * Sends a completely collected snapshot, or drops it. Blocks.
      *
-     * @param offset its offset in the body, for the error
-     * @throws IllegalArgumentException if it has zero bytes
+     * @param outline its route and its leading fields
      */
-    void send(RoutedMessage message, long offset) {
-        if (message.message().getSerializedSize() == 0) {
-            throw new IllegalArgumentException(
-                    "the message at offset " + offset + " has zero bytes, and not even a type");
+    void send(LargeSnapshot snapshot, RoutedMessage outline) {
+        RoutedMessage routed;
+        try {
+            routed = new RoutedMessage(outline.group(), outline.from(), outline.to(), snapshot.parse());
+        } catch (IOException | FrameTooLargeException e) {
+            snapshot.close();
+            if (e instanceof FrameTooLargeException) {
+                unreadable(DropReason.TOO_LARGE, outline, String.valueOf(e.getMessage()));
+            } else if (e instanceof InvalidProtocolBufferException) {
+                unreadable(DropReason.MALFORMED, outline, "invalid MsgSnap: " + e.getMessage());
+            } else {
+                unreadable(
+                        DropReason.SPOOL_FAILED,
+                        outline,
+                        "cannot spool the snapshot in --snapshot-dir: " + Errors.describe(e));
+            }
+            return;
         }
-        @Nullable DropReason reason = outgoing.check(message);
-        if (reason != null) {
-            drop(reason, message);
-        } else if (outgoing.send(message, unflushed)) {
+        Message message = routed.message();
+        if (message.getType() != MessageType.MsgSnap
+                || message.getTo() != outline.message().getTo()) {
+            snapshot.close();
+            unreadable(DropReason.MALFORMED, outline, "invalid MsgSnap: it must start with its type and addressee");
+        } else if (!validate(routed)) {
+            snapshot.close();
+        } else if (snapshot.send(routed)) {
             accepted++;
         } else {
-            dropped++;
-            reasons.computeIfAbsent(
-                    "not_queued",
-                    any -> "the queue" + MessageText.ofGroup(message.group()) + " to member "
-                            + Long.toHexString(message.to())
-                            + " is full, or that member cannot be"
-                            + " reached; its lanes in GET /v1/status count which");
+            notQueued(routed);
         }
     }
 
-    /** To be called when all bytes that have arrived are read, or cannot be. */
+    /**
+     * Drops a message that could not be decoded.
+     *
+     * @param outline as much of it as is known
+     */
+    void unreadable(DropReason reason, RoutedMessage outline, String error) {
+        if (firstUnreadable == null) {
+            int status = switch (reason) {
+                case TOO_LARGE -> HttpStatus.PAYLOAD_TOO_LARGE_413;
+                case MEMORY_LIMIT -> HttpStatus.SERVICE_UNAVAILABLE_503;
+                case SPOOL_FAILED -> HttpStatus.INSUFFICIENT_STORAGE_507;
+                default -> HttpStatus.BAD_REQUEST_400;
+            };
+            firstUnreadable = new Failure(status, error);
+        }
+        drop(reason, outline, error);
+    }
+
+    private void drop(DropReason reason, RoutedMessage message, String error) {
+        dropped++;
+        reasons.putIfAbsent(reason.label(), error);
+        outgoing.unsent().add(reason, message, error);
+    }
+
+    /** Forwards the node's report that it has dropped received messages of a group. */
+    void overflow(long group, MemberId sender) {
+        outgoing.overflow(group, sender);
+    }
+
+    /** Starts writing the queued messages. Call it after each read. */
     void flush() {
         outgoing.flush(unflushed);
     }
 
-    /** The node's own ID. */
+    /** Returns the node's own ID. */
     MemberId member() {
         return outgoing.member();
     }
 
-    /** A decoder for a body with frames. The caller closes it. */
+    /** Returns a decoder for a body with frames. The caller closes it. */
     NodeFrameDecoder newDecoder() {
         return outgoing.newDecoder();
     }
 
-    /** An account for the memory of a body with JSON. The caller closes it. */
+    /** Returns a memory account for a body with JSON. The caller closes it. */
     NodeFrameDecoder.Memory newCharge() {
         return outgoing.newCharge();
     }
 
-    /** Counts a message that may not be sent. */
-    void drop(DropReason reason, RoutedMessage message) {
-        dropped++;
-        reasons.computeIfAbsent(reason.label(), any -> outgoing.explain(reason, message));
-        outgoing.unsent().add(reason, message, request.getComponents().getScheduler());
+    /** Returns whether the rest of the body must not be sent. The caller then calls {@link #respondEarly}. */
+    boolean isInterrupted() {
+        return outgoing.isClosing() || outgoing.suspensions() != suspensions;
     }
 
-    /** Whether the sidecar is closing, so that the request should end. */
-    boolean isClosing() {
-        return outgoing.isClosing();
-    }
-
-    /** Responds with the counts. */
-    void respond() {
-        Json.respond(response, callback, HttpStatus.OK_200, counts());
-    }
-
-    /** Responds with the counts before the end of the body. */
+    /** Responds before the end of the body, because the request is {@linkplain #isInterrupted interrupted}. */
     void respondEarly() {
-        Rejections.respond(request, response, callback, HttpStatus.OK_200, counts());
+        if (outgoing.isClosing()) {
+            Rejections.respond(request, response, callback, HttpStatus.OK_200, account(Optional.empty()));
+        } else {
+            refuse(
+                    HttpStatus.SERVICE_UNAVAILABLE_503,
+                    "the sidecar was suspended, so the remaining messages are stale");
+        }
+    }
+
+    /** Responds at the end of the body. The status is an error if nothing was accepted and a message was unreadable. */
+    void respond() {
+        if (accepted == 0 && firstUnreadable != null) {
+            refuse(firstUnreadable.status, firstUnreadable.error);
+        } else {
+            Json.respond(response, callback, HttpStatus.OK_200, account(Optional.empty()));
+        }
     }
 
     /** Responds with an error, and with the counts, because the messages before the error have been sent. */
     void refuse(int status, String error) {
-        Rejections.refuse(request, response, callback, status, withCounts(error));
-    }
-
-    private JsonObject withCounts(String error) {
-        return account(Optional.of(error));
+        Rejections.refuse(request, response, callback, status, account(Optional.of(error)));
     }
 
     /**
-     * Responds that there is no memory for a message. The caller has released what was collected of it.
-     */
-    void refuseForMemory(long offset, MemoryLimitException cause) {
-        SHORTAGES.warn(
-                "memory limit exceeded in the heap of {} bytes for a message of the node: {}",
-                Runtime.getRuntime().maxMemory(),
-                cause.getMessage());
-        refuse(
-                HttpStatus.SERVICE_UNAVAILABLE_503,
-                "the message at offset " + offset + " exceeds the memory limit in the heap of "
-                        + Runtime.getRuntime().maxMemory() + " bytes: send a smaller message, or try again later");
-    }
-
-    /**
-     * The rest of the body cannot be read.
+     * Ends a request whose body cannot be read.
      *
      * @param offset how many bytes of the body have been read
      */
     void failed(Throwable cause, long offset) {
-        Rejections.unreadable(request, response, callback, cause, offset, this::withCounts);
-    }
-
-    private JsonObject counts() {
-        return account(Optional.empty());
+        Rejections.unreadable(request, response, callback, cause, offset, error -> account(Optional.of(error)));
     }
 
     private JsonObject account(Optional<String> error) {

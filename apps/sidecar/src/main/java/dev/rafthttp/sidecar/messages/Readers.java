@@ -1,99 +1,109 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.AcceptHeader;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.json.MessageJson;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Brings messages to the newest reader of {@code GET /v1/messages}. There is only one reader at a time. Any thread.
- *
- * <p>This object is always the inbox's consumer. It signals the reader in {@link #current}. No message is overlooked
- * when readers change: a thread that brings a message first puts it into the inbox, and then reads {@link #current}. A
- * new reader first becomes current, and then looks into the inbox. One of the two therefore sees the other.
- */
-public final class Readers implements NodeLink, NodeInbox.Listener {
-    private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
+/** Attaches the newest reader of {@code GET /v1/messages} as the node, for as long as its response lasts. Thread-safe. */
+public final class Readers implements NodeLink {
+    private static final String INLINE_DATA = "snapshot-data=inline";
 
-    private final NodeInbox inbox;
-    private final AtomicReference<@Nullable NodeReader> current = new AtomicReference<>();
+    private final NodeAttachment attachment;
+    private final Set<NodeReader> open = ConcurrentHashMap.newKeySet();
 
-    public Readers(NodeInbox inbox) {
-        this.inbox = inbox;
+    public Readers(NodeAttachment attachment) {
+        this.attachment = attachment;
     }
 
     @Override
-    public void start() {
-        inbox.consumer(this);
-    }
+    public void start() {}
 
-    @Override
-    public void signal() {
-        NodeReader reader = current.get();
-        if (reader != null) {
-            reader.signal();
-        }
-    }
-
-    @Override
-    public boolean takeDirectly(Envelope envelope) {
-        NodeReader reader = current.get();
-        return reader != null && reader.collect(envelope);
-    }
-
-    /** Makes a request the reader, in place of the one before. */
     @Override
     public void read(Request request, Response response, Callback callback) {
-        Optional<String> type =
-                AcceptHeader.negotiate(request, response, callback, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE);
-        if (type.isEmpty() || !Json.begins(request, response, callback, type.get())) {
+        HttpURI uri = request.getHttpURI();
+        String query = uri == null ? null : uri.getQuery();
+        if (query != null && !query.isEmpty() && !query.equals(INLINE_DATA)) {
+            Json.error(
+                    response,
+                    callback,
+                    HttpStatus.BAD_REQUEST_400,
+                    "invalid query: the only supported parameter is " + INLINE_DATA);
             return;
         }
-        EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
-        MessageBatch batch = type.get().equals(FrameBatch.CONTENT_TYPE) ? new FrameBatch() : new JsonBatch();
-        // The connection closes with the response. This also tells a reader that it was replaced.
+        begin(request, response, callback).ifPresent(batch -> {
+            NodeInbox inbox = attachment.attach(INLINE_DATA.equals(query));
+            serve(inbox, batch, false, request, response, callback);
+        });
+    }
+
+    @Override
+    public void readSnapshots(Request request, Response response, Callback callback) {
+        Optional<NodeInbox> inbox = attachment.inbox();
+        if (inbox.isEmpty()) {
+            Json.error(response, callback, HttpStatus.CONFLICT_409, "no node is attached; open GET /v1/messages first");
+            return;
+        }
+        begin(request, response, callback)
+                .ifPresent(batch -> serve(inbox.get(), batch, true, request, response, callback));
+    }
+
+    /** Negotiates the format. Returns empty if the response is already complete. */
+    private static Optional<MessageBatch> begin(Request request, Response response, Callback callback) {
+        return AcceptHeader.negotiate(request, response, callback, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE)
+                .filter(type -> Json.begins(request, response, callback, type))
+                .map(type -> type.equals(FrameBatch.CONTENT_TYPE) ? new FrameBatch() : new JsonBatch());
+    }
+
+    private void serve(
+            NodeInbox inbox,
+            MessageBatch batch,
+            boolean snapshotsOnly,
+            Request request,
+            Response response,
+            Callback callback) {
+        // The connection closes with the response, which also tells a reader that it was replaced.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
+        request.addIdleTimeoutListener(ignored -> false);
+        Consumer<NodeReader> ended = reader -> {
+            open.remove(reader);
+            if (snapshotsOnly) {
+                inbox.removeSnapshotConsumer(reader);
+            } else {
+                attachment.detach(inbox, "its connection was closed");
+            }
+            reader.close();
+        };
         NodeReader reader = new NodeReader(
                 inbox,
                 batch,
+                snapshotsOnly,
                 response,
                 callback,
-                connection,
+                request.getConnectionMetaData().getConnection().getEndPoint(),
                 request.getComponents().getExecutor(),
-                this::close);
-        request.addIdleTimeoutListener(ignored -> false);
-        NodeReader before = current.getAndSet(reader);
-        if (before != null) {
-            LOG.info("a newer reader, at {}, takes over", connection.getRemoteSocketAddress());
-            before.close();
+                ended);
+        open.add(reader);
+        if (snapshotsOnly) {
+            inbox.setSnapshotConsumer(reader);
+        } else {
+            inbox.setConsumer(reader);
         }
         try {
             reader.open();
         } catch (RuntimeException | Error e) {
-            current.compareAndSet(reader, null);
+            ended.accept(reader);
             throw e;
         }
-    }
-
-    private void close(NodeReader reader) {
-        // Not if a newer reader has become current.
-        current.compareAndSet(reader, null);
-        reader.close();
-    }
-
-    @Override
-    public boolean isAttached() {
-        return current.get() != null;
     }
 
     @Override
@@ -103,16 +113,10 @@ public final class Readers implements NodeLink, NodeInbox.Listener {
 
     @Override
     public boolean isIdle() {
-        NodeReader reader = current.get();
-        return reader == null || reader.isIdle();
+        return open.stream().allMatch(NodeReader::isIdle);
     }
 
-    /** Ends the reader. */
+    /** Does nothing: readers end with their attachment. */
     @Override
-    public void close() {
-        NodeReader reader = current.get();
-        if (reader != null) {
-            close(reader);
-        }
-    }
+    public void close() {}
 }

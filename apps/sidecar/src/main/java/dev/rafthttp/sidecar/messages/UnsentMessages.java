@@ -1,36 +1,57 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.support.RateLimitedLogger;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.util.thread.Scheduler;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the node's messages that were not sent because a rule forbids it or because their peer is unknown. They are
- * also logged, and reported to the node as events. Any thread.
+ * Accounts for the node's messages that cannot be sent because of what they are. Each is counted, logged, reported to
+ * the node's Raft and explained in a {@code message-dropped} event. Thread-safe.
  */
 public final class UnsentMessages {
     private static final long EVENT_INTERVAL_MILLIS = 1_000;
 
-    private final Coalescer<DropReason, RoutedMessage> dropped;
+    private final NodeEvents events;
+    private final DropReports reports;
+    private final SendFailures failures;
+    private final Coalescer.Later later;
+    private final Coalescer<DropReason, Drop> explanations;
+    private final Map<DropReason, LongAdder> counts = new ConcurrentHashMap<>();
 
     /** One limiter per reason, so that one error of the node does not hide another. */
     private final Map<DropReason, RateLimitedLogger> logs = new ConcurrentHashMap<>();
 
-    /** The data of an event. Type, group and the members from and to are those of the last message. */
-    private record Dropped(
-            String reason, long messages, long total, String type, String from, String to, Optional<String> group) {}
+    private record Drop(String type, long from, long to, long group, String error) {}
 
-    UnsentMessages(NodeEvents events) {
-        dropped = new Coalescer<>(
+    /** The data of an event. All fields after {@code total} describe the last message. */
+    private record Dropped(
+            String reason,
+            long messages,
+            long total,
+            String type,
+            String from,
+            String to,
+            Optional<String> group,
+            String error) {}
+
+    public UnsentMessages(NodeEvents events, DropReports reports, SendFailures failures, Coalescer.Later later) {
+        this.events = events;
+        this.reports = reports;
+        this.failures = failures;
+        this.later = later;
+        explanations = new Coalescer<>(
                 EVENT_INTERVAL_MILLIS,
                 (reason, count, total, last) -> events.messagesDropped(
                         reason.label(),
@@ -38,32 +59,54 @@ public final class UnsentMessages {
                                 reason.label(),
                                 count,
                                 total,
-                                MessageText.type(last.message()),
-                                Long.toHexString(last.from()),
-                                Long.toHexString(last.to()),
-                                Documents.group(last.group()))));
+                                last.type,
+                                Long.toHexString(last.from),
+                                Long.toHexString(last.to),
+                                Documents.group(last.group),
+                                last.error)));
     }
 
     /**
-     * Counts a message.
+     * Records a message that the sidecar has not passed to the transport.
      *
-     * @param scheduler runs the task that tells the node of further messages
+     * @param routed as much of the message as could be read
+     * @param error the cause, for the author of the node
      */
-    void add(DropReason reason, RoutedMessage message, Scheduler scheduler) {
-        dropped.add(reason, message, (task, millis) -> scheduler.schedule(task, millis, TimeUnit.MILLISECONDS));
+    public void add(DropReason reason, RoutedMessage routed, String error) {
+        counts.computeIfAbsent(reason, any -> new LongAdder()).increment();
+        String type = routed.message().getSerializedSize() == 0 ? "message" : MessageText.type(routed.message());
+        explanations.add(reason, new Drop(type, routed.from(), routed.to(), routed.group(), error), later);
         logs.computeIfAbsent(reason, any -> new RateLimitedLogger(UnsentMessages.class))
                 .warn(
-                        "dropped {} of the node, from {} to {}: {}",
-                        MessageText.type(message.message()) + MessageText.ofGroup(message.group()),
-                        Long.toHexString(message.from()),
-                        Long.toHexString(message.to()),
-                        reason.label());
+                        "dropped {} from the node to member {} ({}): {}",
+                        type + MessageText.ofGroup(routed.group()),
+                        Long.toHexString(routed.to()),
+                        reason.label(),
+                        error);
+        if (routed.to() != 0) {
+            reports.add(new MemberId(routed.to()), routed.group(), reason);
+            failIfSnapshot(routed, error);
+        }
     }
 
-    /** How many messages there were, by reason. */
+    /** Reports a MsgSnap that the transport will not see as failed. Ignores other messages. */
+    public void failIfSnapshot(RoutedMessage routed, String error) {
+        if (routed.message().getType() == MessageType.MsgSnap) {
+            Envelope snapshot = routed.toEnvelope();
+            failures.snapshotFailed(snapshot.peer(), snapshot.group(), error);
+            events.snapshot(snapshot, SnapshotStatus.FAILURE, Optional.of(error));
+        }
+    }
+
+    /** Tells the node why the transport has dropped a message. The transport counts, logs and reports it. */
+    public void explain(DropReason reason, MessageType type, MemberId from, MemberId to, long group, String error) {
+        explanations.add(reason, new Drop(type.name(), from.value(), to.value(), group, error), later);
+    }
+
+    /** Returns the number of messages by reason. */
     public Map<DropReason, Long> counts() {
-        Map<DropReason, Long> counts = new EnumMap<>(DropReason.class);
-        counts.putAll(dropped.totals());
-        return counts;
+        Map<DropReason, Long> totals = new EnumMap<>(DropReason.class);
+        counts.forEach((reason, count) -> totals.put(reason, count.sum()));
+        return totals;
     }
 }

@@ -128,11 +128,9 @@ public final class Peers {
     /**
      * Removes a member, whether or not it is a peer. From then on its requests are refused.
      *
-     * @throws RejectedRequestException if it is this member itself
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void remove(MemberId id) {
-        checkIsOther(id);
         commit(changes.without(id));
         if (removed.add(id)) {
             forget(id);
@@ -142,17 +140,18 @@ public final class Peers {
     /**
      * Sets all peers and all removed members in one step. Peers that do not change keep their connections.
      *
-     * @param all the peers; a peer that is not among them is forgotten, but does not count as removed
+     * @param all the peers, among which the local member is ignored. A peer that is not listed is forgotten, but does not count as removed
      * @param allRemoved the removed members; a member that is not among them no longer counts as removed
-     * @throws RejectedRequestException if this member itself is among them, or a member is in both lists; nothing has
+     * @throws RejectedRequestException if a peer is in both lists; nothing has
      *     changed then
      * @throws StateFileException if the change cannot be written; nothing has changed then
      */
     synchronized void set(List<NodePeer> all, Set<MemberId> allRemoved) {
-        checkNumber(all.size());
+        List<NodePeer> others =
+                all.stream().filter(peer -> !peer.id().equals(member)).toList();
+        checkNumber(others.size());
         Map<MemberId, NodePeer> byId = new LinkedHashMap<>();
-        for (NodePeer peer : all) {
-            checkIsOther(peer.id());
+        for (NodePeer peer : others) {
             checkDialect(peer);
             byId.put(peer.id(), peer);
             if (allRemoved.contains(peer.id())) {
@@ -160,7 +159,7 @@ public final class Peers {
                         "member " + peer.id() + ": expected to be among peers or among removed, not among both");
             }
         }
-        allRemoved.forEach(this::checkIsOther);
+
         commit(ChangesFile.Changes.whole(byId, allRemoved));
         // This comes first: otherwise a removed member would for a moment be told that it is unknown, and not that it
         // is removed.
@@ -171,7 +170,7 @@ public final class Peers {
             }
         }
         removed.retainAll(allRemoved);
-        all.forEach(this::set);
+        others.forEach(this::set);
     }
 
     private void commit(ChangesFile.Changes<NodePeer> next) {
@@ -187,8 +186,7 @@ public final class Peers {
 
     private void checkIsOther(MemberId id) {
         if (id.equals(member)) {
-            throw RejectedRequestException.conflict(
-                    "peer " + id + ": expected another member than this sidecar's own, whose URL is an option");
+            throw RejectedRequestException.conflict("cannot add peer " + id + ": it is the local member");
         }
     }
 

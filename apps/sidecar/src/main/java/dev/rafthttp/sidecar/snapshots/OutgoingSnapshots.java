@@ -9,14 +9,22 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.messages.LargeSnapshot;
 import dev.rafthttp.sidecar.messages.Outgoing;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.relay.StreamControl;
+import dev.rafthttp.support.Errors;
+import dev.rafthttp.support.LimitedExecutor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -25,44 +33,59 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the snapshots that the node posts, and limits how many are pending. Any thread. */
-public final class OutgoingSnapshots {
+public final class OutgoingSnapshots implements LargeSnapshot.Factory {
     private final RaftTransport transport;
+    private final StreamControl streams;
     private final Outgoing outgoing;
     private final SnapshotEvents events;
     private final SpoolSpace spools;
     private final SourceDirectory sources;
     private final int maxPending;
+    private final int maxPostBytes;
+    private final Executor executor;
+
+    /** Loads one snapshot at a time for peers that accept no upload. */
+    private final Executor loader;
 
     /** Guarded by this. */
-    private final Map<SnapshotPost, Pending> pending = new HashMap<>();
+    private final Map<SnapshotEvents.Sending, Pending> pending = new HashMap<>();
 
-    private record Pending(MemberId peer, SnapshotEvents.Sending events) {}
+    /** @param abort fails the node's request, if that is still open */
+    private record Pending(MemberId peer, BiConsumer<String, String> abort) {}
 
     /**
      * @param store whose directory and quota the spool files use
      * @param maxPending of all peers together; each holds a connection or a file. A peer that has none is exempt
+     * @param maxPostBytes the size limit of a message that is not sent as an upload
      */
     public OutgoingSnapshots(
             RaftTransport transport,
+            StreamControl streams,
             Outgoing outgoing,
             SnapshotEvents events,
             FileSnapshotStore store,
             SourceDirectory sources,
-            int maxPending) {
+            int maxPending,
+            int maxPostBytes,
+            Executor executor) {
         this.transport = transport;
+        this.streams = streams;
         this.outgoing = outgoing;
         this.events = events;
         this.spools = new SpoolSpace(store);
         this.sources = sources;
         this.maxPending = maxPending;
+        this.maxPostBytes = maxPostBytes;
+        this.executor = executor;
+        this.loader = new LimitedExecutor(executor, 1);
     }
 
     /** Handles a {@code POST /v1/snapshots}. */
     void post(Request request, Response response, Callback callback) {
-        Executor executor = request.getComponents().getExecutor();
+
         new SnapshotPost(request, response, callback, outgoing, (routed, post) -> {
                     if (isValid(routed, post)) {
-                        send(routed, post, executor);
+                        send(routed, post);
                     }
                 })
                 .start();
@@ -89,7 +112,7 @@ public final class OutgoingSnapshots {
         return reason == null;
     }
 
-    private void send(RoutedMessage routed, SnapshotPost post, Executor executor) {
+    private void send(RoutedMessage routed, SnapshotPost post) {
         if (outgoing.isClosing()) {
             post.busy("the sidecar is closing, and takes no more snapshots");
             return;
@@ -97,7 +120,7 @@ public final class OutgoingSnapshots {
         Envelope snapshot = routed.toEnvelope();
         Optional<SnapshotSource> file = post.file().map(sources::open);
         SnapshotEvents.Sending progress =
-                admit(post, snapshot, file.orElse(post.data()).size());
+                admit(snapshot, file.orElse(post.data()).size(), post::fail);
         if (progress == null) {
             file.ifPresent(IO::close);
             post.busy(maxPending + " snapshots are already pending, which is the limit");
@@ -112,25 +135,108 @@ public final class OutgoingSnapshots {
         }
         try {
             outgoing.sending(routed);
-            transport.sendSnapshot(snapshot, data).whenComplete((done, failure) -> ended(post, progress, failure));
+            transport.sendSnapshot(snapshot, data).whenComplete((done, failure) -> ended(progress, failure));
         } catch (RuntimeException | Error e) {
             IO.close(data);
-            ended(post, progress, e);
+            ended(progress, e);
         }
     }
 
-    /** Null if too many are pending. */
-    private synchronized SnapshotEvents.@Nullable Sending admit(SnapshotPost post, Envelope snapshot, long size) {
+    @Override
+    public LargeSnapshot create(long bytes) {
+        return new InlineSnapshot(new SpooledMessage(spools, bytes));
+    }
+
+    /** A MsgSnap that the node has sent like any other message. */
+    private final class InlineSnapshot implements LargeSnapshot {
+        private final SpooledMessage spooled;
+
+        InlineSnapshot(SpooledMessage spooled) {
+            this.spooled = spooled;
+        }
+
+        @Override
+        public void append(ByteBuffer bytes) {
+            spooled.append(bytes);
+        }
+
+        @Override
+        public Message parse() throws IOException {
+            return spooled.parse(NodeFrames.LARGE_BYTES);
+        }
+
+        @Override
+        public boolean send(RoutedMessage routed) {
+            if (outgoing.isLostToFault(routed)) {
+                close();
+                return true;
+            }
+            SnapshotSource data = spooled.data();
+            SnapshotEvents.Sending progress = admit(routed.toEnvelope(), data.size(), (id, reason) -> {});
+            if (progress == null) {
+                close();
+                outgoing.unsent()
+                        .add(DropReason.QUEUE_FULL, routed, "too many pending snapshots (limit " + maxPending + ")");
+                return false;
+            }
+            streams.sendInlineSnapshot(routed.toEnvelope(), data).whenComplete((uploaded, failure) -> {
+                if (failure == null && !uploaded) {
+                    loader.execute(() -> sendAsMessage(routed, progress));
+                } else {
+                    close();
+                    ended(progress, failure);
+                }
+            });
+            outgoing.sending(routed);
+            return true;
+        }
+
+        private void sendAsMessage(RoutedMessage routed, SnapshotEvents.Sending progress) {
+            try {
+                if (spooled.bytes() > maxPostBytes) {
+                    outgoing.unsent()
+                            .add(
+                                    DropReason.TOO_LARGE,
+                                    routed,
+                                    "MsgSnap of " + spooled.bytes() + " bytes exceeds the limit of " + maxPostBytes
+                                            + " bytes for a peer that is not a sidecar; send the data separately with POST /v1/snapshots");
+                } else {
+                    Message.Builder message = routed.message().toBuilder();
+                    message.getSnapshotBuilder().setData(spooled.readData());
+                    transport.send(new Envelope(new MemberId(routed.to()), routed.group(), message.build()));
+                }
+            } catch (IOException e) {
+                outgoing.unsent()
+                        .add(
+                                DropReason.SPOOL_FAILED,
+                                routed,
+                                "cannot read the spooled snapshot: " + Errors.describe(e));
+            } finally {
+                close();
+                progress.withdrawn();
+                remove(progress);
+            }
+        }
+
+        @Override
+        public void close() {
+            spooled.close();
+        }
+    }
+
+    /** Returns null if too many snapshots are pending. */
+    private synchronized SnapshotEvents.@Nullable Sending admit(
+            Envelope snapshot, long size, BiConsumer<String, String> abort) {
         if (pending.size() >= maxPending
                 && pending.values().stream().anyMatch(other -> other.peer.equals(snapshot.peer()))) {
             return null;
         }
         SnapshotEvents.Sending progress = events.begin(snapshot, size);
-        pending.put(post, new Pending(snapshot.peer(), progress));
+        pending.put(progress, new Pending(snapshot.peer(), abort));
         return progress;
     }
 
-    private void ended(SnapshotPost post, SnapshotEvents.Sending progress, @Nullable Throwable failure) {
+    private void ended(SnapshotEvents.Sending progress, @Nullable Throwable failure) {
         if (failure == null) {
             progress.finished();
         } else {
@@ -138,11 +244,17 @@ public final class OutgoingSnapshots {
             String reason =
                     String.valueOf(Objects.requireNonNullElse(cause, failure).getMessage());
             progress.failed(reason);
-            post.fail(progress.id(), reason);
+            find(progress).abort.accept(progress.id(), reason);
         }
-        synchronized (this) {
-            pending.remove(post);
-        }
+        remove(progress);
+    }
+
+    private synchronized Pending find(SnapshotEvents.Sending progress) {
+        return Objects.requireNonNull(pending.get(progress));
+    }
+
+    private synchronized void remove(SnapshotEvents.Sending progress) {
+        pending.remove(progress);
     }
 
     /** How many snapshots of the node are queued or being sent. */
@@ -153,13 +265,13 @@ public final class OutgoingSnapshots {
     /** Reports all pending snapshots as failed, before the transport is closed, which would report them too late. */
     public void giveUp() {
         String reason = "the sidecar is stopping, and the snapshot was not sent within --shutdown-grace";
-        Map<SnapshotPost, Pending> all;
+        Map<SnapshotEvents.Sending, Pending> all;
         synchronized (this) {
             all = Map.copyOf(pending);
         }
-        all.forEach((post, each) -> {
-            each.events.givenUp(reason);
-            post.fail(each.events.id(), reason);
+        all.forEach((progress, each) -> {
+            progress.givenUp(reason);
+            each.abort.accept(progress.id(), reason);
         });
     }
 }

@@ -166,6 +166,13 @@ public final class SnapshotEvents implements TransportListener {
             end("finished", data);
         }
 
+        /** Ends the progress events, because the snapshot is sent as an ordinary message instead. */
+        synchronized void withdrawn() {
+            isOver = true;
+            sending.remove(this);
+            events.snapshotWithdrawn(id);
+        }
+
         synchronized void failed(String reason) {
             JsonObject data = counts(id, peer, last, total);
             data.addProperty("error", reason);
@@ -175,7 +182,7 @@ public final class SnapshotEvents implements TransportListener {
         /** Also reports the failure to Raft, in place of the transport. */
         synchronized void givenUp(String reason) {
             if (!isOver) {
-                events.snapshot(snapshot, SnapshotStatus.FAILURE);
+                events.snapshot(snapshot, SnapshotStatus.FAILURE, Optional.of(reason));
                 failed(reason);
             }
         }

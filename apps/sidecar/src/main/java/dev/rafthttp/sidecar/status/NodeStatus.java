@@ -14,7 +14,7 @@ import dev.rafthttp.admin.json.PeerDocument;
 import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.sidecar.messages.MemberNames;
-import dev.rafthttp.sidecar.messages.NodeInbox;
+import dev.rafthttp.sidecar.messages.NodeAttachment;
 import dev.rafthttp.sidecar.messages.NodeLink;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.transport.JettyRaftTransport;
@@ -23,15 +23,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /** Collects the status of all parts of a sidecar for {@code GET /v1/status} and {@code /metrics}. Any thread. */
 public final class NodeStatus implements AdminApi.Subject {
     private final JettyRaftTransport transport;
-    private final NodeInbox inbox;
+    private final NodeAttachment attachment;
     private final NodeLink link;
     private final Outgoing outgoing;
     private final Instruments instruments;
     private final MemberNames names;
+    private final Consumer<Diagnosis> sendProblems;
 
     /**
      * The document.
@@ -62,18 +64,21 @@ public final class NodeStatus implements AdminApi.Subject {
             long taken,
             long inDoubt,
             long rejected,
+            long discarded,
             Map<DropReason, Long> dropped) {}
 
     public NodeStatus(
             JettyRaftTransport transport,
-            NodeInbox inbox,
+            NodeAttachment attachment,
             NodeLink link,
             Outgoing outgoing,
             Instruments instruments,
-            MemberNames names) {
+            MemberNames names,
+            Consumer<Diagnosis> sendProblems) {
+        this.sendProblems = sendProblems;
         this.outgoing = outgoing;
         this.transport = transport;
-        this.inbox = inbox;
+        this.attachment = attachment;
         this.link = link;
         this.instruments = instruments;
         this.names = names;
@@ -87,7 +92,9 @@ public final class NodeStatus implements AdminApi.Subject {
     /** Only the node can be missing, because the sidecar listens for peers before it opens its API. */
     @Override
     public Optional<String> notReady() {
-        return link.isAttached() ? Optional.empty() : Optional.of("no node is attached: expected " + link.expected());
+        return attachment.isAttached()
+                ? Optional.empty()
+                : Optional.of("no node is attached: expected " + link.expected());
     }
 
     @Override
@@ -107,6 +114,7 @@ public final class NodeStatus implements AdminApi.Subject {
         Node node = node();
         Diagnosis diagnosis = new Diagnosis(member -> names.find(member).orElseGet(member::toString));
         status.removed().ifPresent(diagnosis::removed);
+        sendProblems.accept(diagnosis);
         if (!node.attached()) {
             diagnosis.noNode();
         }
@@ -133,27 +141,31 @@ public final class NodeStatus implements AdminApi.Subject {
                 Collectors.gauge(
                         "rafthttp_node_attached",
                         "1 while a node is attached, otherwise 0",
-                        () -> link.isAttached() ? 1 : 0),
+                        () -> attachment.isAttached() ? 1 : 0),
                 Collectors.gauge(
                         "rafthttp_node_waiting_messages",
                         "Received messages that wait for the node",
-                        () -> inbox.status().messages()),
+                        () -> attachment.status().messages()),
                 Collectors.gauge(
                         "rafthttp_node_backpressured_messages",
                         "Messages under backpressure, whose streams and posts are not read meanwhile",
-                        () -> inbox.status().backpressured()),
+                        () -> attachment.status().backpressured()),
                 Collectors.counter(
                         "rafthttp_node_taken_messages_total",
                         "Messages that were handed over to the node",
-                        () -> inbox.status().taken()),
+                        () -> attachment.status().taken()),
                 Collectors.counter(
                         "rafthttp_node_in_doubt_messages_total",
                         "Messages that were being written when the connection of the reader was lost",
-                        () -> inbox.status().inDoubt()),
+                        () -> attachment.status().inDoubt()),
                 Collectors.counter(
                         "rafthttp_node_rejected_messages_total",
                         "Messages dropped because their post to the node failed",
-                        () -> inbox.status().rejected()),
+                        () -> attachment.status().rejected()),
+                Collectors.counter(
+                        "rafthttp_node_discarded_messages_total",
+                        "Received messages discarded because the node detached",
+                        () -> attachment.status().discarded()),
                 Collectors.counter(
                         "rafthttp_node_dropped_messages_total",
                         "Messages of the node that were not sent, because they break a rule or are to no peer",
@@ -165,14 +177,15 @@ public final class NodeStatus implements AdminApi.Subject {
     }
 
     private Node node() {
-        NodeInbox.Status waiting = inbox.status();
+        NodeAttachment.Status waiting = attachment.status();
         return new Node(
-                link.isAttached(),
+                attachment.isAttached(),
                 waiting.messages(),
                 waiting.backpressured(),
                 waiting.taken(),
                 waiting.inDoubt(),
                 waiting.rejected(),
+                waiting.discarded(),
                 outgoing.unsent().counts());
     }
 }

@@ -8,6 +8,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.Parts;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToIntBiFunction;
 import java.util.stream.IntStream;
@@ -28,7 +30,7 @@ import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node whose server refuses some bodies. */
 class CallbackLimitTest {
@@ -37,11 +39,12 @@ class CallbackLimitTest {
 
     private static final MemberId PEER = new MemberId(1);
 
-    private final NodeInbox inbox = new NodeInbox(64 << 20, dropped -> {});
+    private final NodeAttachment attachment = Parts.attachment();
+    private final CompletableFuture<Void> backlogQueued = new CompletableFuture<>();
     private final URI url = FreeUrls.next();
     private final List<Long> taken = new CopyOnWriteArrayList<>();
     private final List<Integer> bodySizes = new CopyOnWriteArrayList<>();
-    private final CallbackPoster poster = new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox);
+    private final CallbackPoster poster = new CallbackPoster(url, Optional.empty(), Optional.empty(), attachment);
     private final Server node = new Server(new InetSocketAddress(url.getHost(), url.getPort()));
 
     @AfterEach
@@ -50,7 +53,7 @@ class CallbackLimitTest {
         node.stop();
     }
 
-    /** Starts the node and the poster, when a backlog of messages with these sizes waits. */
+    /** Delivers a backlog of messages with these sizes. The node responds only once all are queued. */
     private void deliver(ToIntBiFunction<Integer, List<Long>> status, IntStream sizes) throws Exception {
         node.setHandler(new Handler.Abstract() {
             @Override
@@ -58,6 +61,9 @@ class CallbackLimitTest {
                 ByteBuffer body = Content.Source.asByteBuffer(request);
                 int size = body.remaining();
                 bodySizes.add(size);
+                if (size > 0) {
+                    backlogQueued.join();
+                }
                 List<Long> indexes = new ArrayList<>();
                 while (body.hasRemaining()) {
                     byte[] message = new byte[(int) body.getLong()];
@@ -77,16 +83,21 @@ class CallbackLimitTest {
             }
         });
         node.start();
-        sizes.forEach(size -> inbox.put(new Envelope(
-                PEER,
-                0,
-                Message.newBuilder()
-                        .setType(MessageType.MsgApp)
-                        .setIndex(inbox.size())
-                        .setContext(ByteString.copyFrom(new byte[size]))
-                        .build())));
         poster.start();
-        await().until(() -> inbox.isEmpty() && poster.isIdle());
+        await().until(attachment::isAttached);
+        int[] all = sizes.toArray();
+        for (int index = 0; index < all.length; index++) {
+            attachment.put(new Envelope(
+                    PEER,
+                    0,
+                    Message.newBuilder()
+                            .setType(MessageType.MsgApp)
+                            .setIndex(index)
+                            .setContext(ByteString.copyFrom(new byte[all[index]]))
+                            .build()));
+        }
+        backlogQueued.complete(null);
+        await().until(() -> attachment.status().messages() == 0 && poster.isIdle());
     }
 
     @Test
@@ -98,36 +109,35 @@ class CallbackLimitTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"400, 1, 0", "413, 1, 0", "503, 1, 0", CLOSE + ", 0, 1"})
-    void shouldCountAndNotRepeatAMessageWhenItsPostFails(int status, long rejected, long inDoubt) throws Exception {
-        deliver(
-                (bytes, indexes) -> indexes.contains(1L) ? status : 204,
-                IntStream.generate(() -> 100_000).limit(3));
+    @ValueSource(ints = {400, 413, 503})
+    void shouldLoseOnlyTheLargeMessageThatNodeRejects(int status) throws Exception {
+        deliver((bytes, indexes) -> bytes > 100_000 ? status : 204, IntStream.of(10, 10, 10, 100_000, 10));
 
-        assertThat(taken).containsExactly(0L, 2L);
-        assertThat(bodySizes).filteredOn(bytes -> bytes > 0).hasSize(3);
-        assertThat(inbox.status().rejected()).isEqualTo(rejected);
-        assertThat(inbox.status().inDoubt()).isEqualTo(inDoubt);
-        assertThat(poster.isAttached()).isTrue();
+        assertThat(taken).containsExactly(0L, 1L, 2L, 4L);
+        assertThat(attachment.status()).isEqualTo(new NodeAttachment.Status(0, 0, 5, 0, 1, 0));
     }
 
     @Test
-    void shouldDropOnePostAndKeepTheRestWhenTheNodeHasStopped() throws Exception {
-        deliver((bytes, indexes) -> 204, IntStream.empty());
-        node.stop();
+    void shouldDiscardBacklogWhenConnectionToNodeIsLost() throws Exception {
+        deliver((bytes, indexes) -> indexes.contains(1L) ? CLOSE : 204, IntStream.of(100_000, 100_000, 100_000));
 
-        inbox.put(new Envelope(PEER, 0, Message.newBuilder().setIndex(1).build()));
-        await().until(() -> inbox.status().rejected() + inbox.status().inDoubt() == 1);
-        inbox.put(new Envelope(PEER, 0, Message.newBuilder().setIndex(2).build()));
+        assertThat(taken).containsExactly(0L);
+        assertThat(attachment.status()).isEqualTo(new NodeAttachment.Status(0, 0, 2, 1, 0, 1));
+    }
+
+    @Test
+    void shouldDetachIdleNodeWhenItStopsAndKeepNothingForTheNext() throws Exception {
+        deliver((bytes, indexes) -> 204, IntStream.empty());
+
+        node.stop();
+        await().until(() -> !attachment.isAttached());
+        assertThat(attachment.put(
+                        new Envelope(PEER, 0, Message.newBuilder().setIndex(1).build())))
+                .isCompletedExceptionally();
         node.start();
+        await().until(attachment::isAttached);
+        attachment.put(new Envelope(PEER, 0, Message.newBuilder().setIndex(2).build()));
 
         await().untilAsserted(() -> assertThat(taken).containsExactly(2L));
-    }
-
-    @Test
-    void shouldDropNothingWhenTheNodeRefusesEvenAnEmptyPost() throws Exception {
-        deliver((bytes, indexes) -> bodySizes.size() <= 2 ? 400 : 204, IntStream.of(10, 10));
-
-        assertThat(taken).containsExactly(0L, 1L);
     }
 }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.Parts;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -30,7 +30,7 @@ class CallbackPosterTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final long WHOLE_POST_MILLIS = 300;
 
-    private final NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes(), dropped -> {});
+    private final NodeAttachment attachment = Parts.attachment();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final AtomicInteger posts = new AtomicInteger();
     private volatile boolean closed;
@@ -87,13 +87,11 @@ class CallbackPosterTest {
     void shouldProbeAgainWhenTheResponseToAPostDripsForEver() throws Exception {
         URI url = dripping("HTTP/1.1 500 Never\r\nContent-Length: 1000000\r\n\r\n");
         try (CallbackPoster poster =
-                new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox, WHOLE_POST_MILLIS)) {
+                new CallbackPoster(url, Optional.empty(), Optional.empty(), attachment, WHOLE_POST_MILLIS)) {
             poster.start();
 
-            inbox.put(new Envelope(new MemberId(1), 0, message(1)));
-
             await().atMost(LIMIT).until(() -> posts.get() >= 2);
-            assertThat(poster.isAttached()).isFalse();
+            assertThat(attachment.isAttached()).isFalse();
         }
     }
 
@@ -102,31 +100,29 @@ class CallbackPosterTest {
         URI node = FreeUrls.next().resolve("/take");
         try (LogLines log = LogLines.of(CallbackPoster.class);
                 CallbackPoster poster = new CallbackPoster(
-                        URI.create(node + "?token=secret"), Optional.empty(), Optional.empty(), inbox)) {
+                        URI.create(node + "?token=secret"), Optional.empty(), Optional.empty(), attachment)) {
             poster.start();
 
             await().atMost(LIMIT).until(() -> !log.warnings().isEmpty());
             assertThat(log.warnings().get(0))
-                    .startsWith(
-                            "the node does not accept posts at " + node + ": ConnectException: Connection refused;");
+                    .startsWith("cannot post to the node at " + node + ": ConnectException: Connection refused;");
             assertThat(poster.expected()).doesNotContain("secret");
         }
     }
 
     @Test
-    void shouldPostNothingTwiceWhenTheNodeHasSaidThatItTookIt() throws Exception {
+    void shouldCountMessageAsDeliveredWhenSuccessResponseNeverEnds() throws Exception {
         URI url = dripping("HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n");
         try (CallbackPoster poster =
-                new CallbackPoster(url, Optional.empty(), Optional.empty(), inbox, 10 * WHOLE_POST_MILLIS)) {
+                new CallbackPoster(url, Optional.empty(), Optional.empty(), attachment, 3 * WHOLE_POST_MILLIS)) {
             poster.start();
 
-            inbox.put(new Envelope(new MemberId(1), 0, message(1)));
+            await().atMost(LIMIT).until(attachment::isAttached);
+            attachment.put(new Envelope(new MemberId(1), 0, message(1)));
 
-            await().atMost(LIMIT).until(poster::isIdle);
-            assertThat(posts.get())
-                    .as("one that asks for a node, and that of the message")
-                    .isEqualTo(2);
-            assertThat(poster.isAttached()).isTrue();
+            await().atMost(LIMIT).until(() -> posts.get() >= 3);
+            assertThat(attachment.status()).isEqualTo(new NodeAttachment.Status(0, 0, 1, 0, 0, 0));
+            assertThat(attachment.isAttached()).isTrue();
         }
     }
 }

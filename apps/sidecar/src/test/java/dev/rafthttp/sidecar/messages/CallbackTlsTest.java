@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.Parts;
 import dev.rafthttp.sidecarclient.protocol.TokenFile;
 import dev.rafthttp.sidecarclient.protocol.TrustedCa;
 import dev.rafthttp.support.TlsContexts;
@@ -45,13 +45,14 @@ class CallbackTlsTest {
             exchange.close();
         });
         node.start();
-        NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes(), dropped -> {});
+        NodeAttachment attachment = Parts.attachment();
         TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "secret"));
         TrustedCa trusted = TrustedCa.read(files.trustedCaFile().orElseThrow());
         URI url = URI.create("https://127.0.0.1:" + node.getAddress().getPort() + "/take");
-        try (CallbackPoster poster = new CallbackPoster(url, Optional.of(token), Optional.of(trusted), inbox)) {
+        try (CallbackPoster poster = new CallbackPoster(url, Optional.of(token), Optional.of(trusted), attachment)) {
             poster.start();
-            inbox.put(new Envelope(
+            await().until(attachment::isAttached);
+            attachment.put(new Envelope(
                     new MemberId(1),
                     0,
                     Message.newBuilder().setType(MessageType.MsgAppResp).build()));

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-class DroppedGroupsTest {
+class DropReportsTest {
     private final EventLog log = new EventLog();
     private final Queue<Runnable> scheduled = new ArrayDeque<>();
-    private final DroppedGroups drops = new DroppedGroups(
+    private final DropReports drops = new DropReports(
             new NodeEvents(log, new MemberId(1), new MemberNames(Map.of())), (task, millis) -> scheduled.add(task));
 
     private void drop(long group) {
@@ -48,11 +48,11 @@ class DroppedGroupsTest {
 
     @Test
     void shouldNameEveryGroupInBoundedEventsWhenThereAreMany() {
-        for (int group = 1; group <= DroppedGroups.MAX_GROUPS + 3; group++) {
+        for (int group = 1; group <= DropReports.MAX_GROUPS + 3; group++) {
             drop(group);
         }
         scheduled.remove().run();
 
-        assertThat(groupsPerEvent()).containsExactly(1, DroppedGroups.MAX_GROUPS, 2);
+        assertThat(groupsPerEvent()).containsExactly(1, DropReports.MAX_GROUPS, 2);
     }
 }

@@ -13,6 +13,7 @@ import dev.rafthttp.raftpb.Message;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +27,10 @@ class NodeEventRetentionTest {
 
     @Test
     void shouldKeepWhatMattersThroughAnOutageOfHours() {
-        events.snapshot(new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
+        events.snapshot(
+                new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()),
+                SnapshotStatus.FAILURE,
+                Optional.empty());
         events.active(B, false);
         for (int second = 0; second < 10_000; second++) {
             events.unreachable(B);
@@ -39,7 +43,10 @@ class NodeEventRetentionTest {
 
     @Test
     void shouldKeepSnapshotsWhenAPeerComesAndGoesForEver() {
-        events.snapshot(new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
+        events.snapshot(
+                new Envelope(C, Envelope.NO_GROUP, Message.getDefaultInstance()),
+                SnapshotStatus.FAILURE,
+                Optional.empty());
         for (int time = 0; time < 3 * EventLog.CAPACITY; time++) {
             events.active(B, time % 2 == 0);
         }
@@ -55,7 +62,8 @@ class NodeEventRetentionTest {
     void shouldKeepEveryEndWhenAllSnapshotsOfGroupsFailAtOnce() {
         int underWay = 1024 + 512;
         for (int group = 1; group <= underWay; group++) {
-            events.snapshot(new Envelope(B, group, Message.getDefaultInstance()), SnapshotStatus.FAILURE);
+            events.snapshot(
+                    new Envelope(B, group, Message.getDefaultInstance()), SnapshotStatus.FAILURE, Optional.empty());
             events.snapshotEnded("b-" + group + "-1-7", progress("failed"));
         }
 

@@ -28,7 +28,8 @@ class NodeInboxTest {
     private static final int BYTES = 1 << 20;
 
     private final List<Envelope> dropped = new ArrayList<>();
-    private final NodeInbox inbox = new NodeInbox(MESSAGES, BYTES, dropped::add);
+    private final NodeCounters counters = new NodeCounters();
+    private final NodeInbox inbox = new NodeInbox(MESSAGES, BYTES, false, counters, dropped::add);
     private final Stream flood = new Stream(1);
     private final Stream other = new Stream(2);
 
@@ -100,7 +101,7 @@ class NodeInboxTest {
         flood.fill(10);
 
         assertThat(inbox.size()).isEqualTo(MESSAGES);
-        assertThat(inbox.status().backpressured()).isOne();
+        assertThat(inbox.backpressured()).isOne();
         assertThat(take(1)).hasSize(1);
         assertThat(flood.isBackpressured()).isFalse();
     }
@@ -175,7 +176,7 @@ class NodeInboxTest {
         flood.fill(1000);
 
         assertThat(other.among(take(1))).hasSize(1);
-        assertThat(inbox.status().bytes()).isLessThan(BYTES);
+        assertThat(inbox.bytes()).isLessThan(BYTES);
     }
 
     @ParameterizedTest
@@ -193,12 +194,14 @@ class NodeInboxTest {
                 taken.addAll(take(1 << random.nextInt(18)));
             }
             assertThat(inbox.size()).isLessThanOrEqualTo(MESSAGES);
-            assertThat(inbox.status().bytes()).isLessThanOrEqualTo(BYTES);
+            assertThat(inbox.bytes()).isLessThanOrEqualTo(BYTES);
             assertThat(inbox.isEmpty()).isEqualTo(inbox.size() == 0);
         }
         taken.addAll(take(Integer.MAX_VALUE));
 
-        assertThat(inbox.status()).isEqualTo(new NodeInbox.Status(0, 0, 0, taken.size(), 0, 0));
+        assertThat(inbox.isEmpty()).isTrue();
+        assertThat(inbox.bytes()).isZero();
+        assertThat(counters.taken.sum()).isEqualTo(taken.size());
         for (Stream stream : streams) {
             assertThat(stream.isBackpressured()).isFalse();
             assertThat(stream.among(taken).stream().map(Message::getIndex).toList())
@@ -207,7 +210,7 @@ class NodeInboxTest {
     }
 
     @Test
-    void shouldRefuseWhatIsBackpressuredAndKeepWhatHasCapacityWhenClosed() {
+    void shouldDiscardAndCountAllMessagesWhenClosed() {
         flood.fill(10);
         other.send(10);
         inbox.close();
@@ -216,8 +219,10 @@ class NodeInboxTest {
             CompletableFuture<Void> stage = stream.last.toCompletableFuture();
             assertThatThrownBy(() -> stage.getNow(null)).hasCauseInstanceOf(RejectedExecutionException.class);
         }
-        assertThatThrownBy(() -> other.send(10)).isInstanceOf(RejectedExecutionException.class);
-        assertThat(take(Integer.MAX_VALUE)).hasSize(MESSAGES);
+        other.send(10);
+        assertThat(other.last).isCompletedExceptionally();
+        assertThat(take(Integer.MAX_VALUE)).isEmpty();
+        assertThat(counters.discarded.sum()).isEqualTo(flood.sent + other.sent);
         assertThat(inbox.isEmpty()).isTrue();
     }
 
@@ -225,7 +230,7 @@ class NodeInboxTest {
     @EnumSource(names = {"MsgApp", "MsgProp"})
     void shouldLetHeartbeatsOvertakeTheDataOfTheSamePeer(MessageType data) {
         long sent = 0;
-        while (inbox.status().backpressured() == 0) {
+        while (inbox.backpressured() == 0) {
             inbox.put(new Envelope(
                     flood.peer,
                     0,
@@ -262,7 +267,7 @@ class NodeInboxTest {
     @Test
     void shouldAdmitAndServeOtherGroupsWhenOneFloods() {
         while (putInGroup(1, MessageType.MsgApp, 50_000)) {
-            assertThat(inbox.status().bytes()).isLessThan(BYTES / 2);
+            assertThat(inbox.bytes()).isLessThan(BYTES / 2);
         }
         take(1);
 

@@ -3,26 +3,34 @@ package dev.rafthttp.sidecar.messages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.admin.http.RejectedRequestException;
+import dev.rafthttp.RaftTransportException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class ObjectSplitterTest {
+class ObjectSplitterTest implements ObjectSplitter.Handler {
     private final PostMemory budget = new PostMemory(1 << 20);
     private static final int MAX_BYTES = 40;
 
     private final List<String> objects = new ArrayList<>();
 
+    private final List<String> rejections = new ArrayList<>();
+
+    @Override
+    public void object(ByteBuffer utf8, long start, CharSequence outline) {
+        objects.add(start + " " + StandardCharsets.UTF_8.decode(utf8));
+    }
+
+    @Override
+    public void rejected(CharSequence outline, RaftTransportException cause) {
+        rejections.add(outline + " " + cause.getMessage());
+    }
+
     private ObjectSplitter splitter() {
         objects.clear();
-        return new ObjectSplitter(
-                MAX_BYTES,
-                budget.open(),
-                (utf8, start) -> objects.add(start + " " + StandardCharsets.UTF_8.decode(utf8)));
+        return new ObjectSplitter(MAX_BYTES, budget.open(), this);
     }
 
     private static ByteBuffer bytes(String text) {
@@ -59,13 +67,15 @@ class ObjectSplitterTest {
     }
 
     @Test
-    void shouldRefuseAnObjectAboveTheLimitBeforeItIsWhole() {
-        ObjectSplitter splitter = splitter();
+    void shouldSkipOversizedObjectAndReportItsTopLevelFields() {
+        splitter().split(bytes("{}{\"a\":[\"" + "x".repeat(MAX_BYTES) + "\"],\"to\":7}{}"));
 
-        assertThatThrownBy(() -> splitter.split(bytes("{}{\"a\":\"" + "x".repeat(MAX_BYTES))))
-                .isInstanceOf(RejectedRequestException.class)
-                .hasMessageContaining("offset 2")
-                .hasMessageContaining(String.valueOf(MAX_BYTES));
+        assertThat(objects).containsExactly("0 {}", "59 {}");
+        assertThat(rejections)
+                .singleElement()
+                .asString()
+                .contains("\"to\":7", "offset 2", "limit of 40 bytes")
+                .doesNotContain("xx");
     }
 
     @Test
@@ -80,10 +90,11 @@ class ObjectSplitterTest {
 
     @Test
     void shouldRefuseASmallObjectWhenItsValuesWouldFillTheHeap() {
-        ByteBuffer entries = StandardCharsets.UTF_8.encode("{\"entries\":[" + "{},".repeat(10_000));
+        ByteBuffer entries = StandardCharsets.UTF_8.encode("{\"entries\":[" + "{},".repeat(10_000) + "{}]}");
 
-        assertThatThrownBy(() -> large().split(entries))
-                .hasMessageContaining("20001 values or more, which would take more than 2097152 bytes");
+        large().split(entries);
+
+        assertThat(rejections).singleElement().asString().contains("20003 values", "2097152 bytes");
     }
 
     @Test
@@ -92,13 +103,16 @@ class ObjectSplitterTest {
         ObjectSplitter first = large();
         first.split(unfinished.duplicate());
 
-        assertThatThrownBy(() -> large().split(unfinished)).isInstanceOf(MemoryLimitException.class);
+        ObjectSplitter second = large();
+        second.split(unfinished);
+        second.split(StandardCharsets.UTF_8.encode("\"}"));
+        assertThat(rejections).singleElement().asString().contains("memory limit exceeded");
 
         first.split(StandardCharsets.UTF_8.encode("\"}"));
         assertThat(budget.usedBytes()).isZero();
     }
 
     private ObjectSplitter large() {
-        return new ObjectSplitter(1 << 20, budget.open(), (object, start) -> {});
+        return new ObjectSplitter(1 << 20, budget.open(), this);
     }
 }

@@ -9,11 +9,12 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.admin.api.Instruments;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.admin.http.RequestBody;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.sidecar.fixture.Parts;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.peers.Peers;
 import dev.rafthttp.spi.relay.StreamControl;
@@ -21,6 +22,7 @@ import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import dev.rafthttp.testkit.RandomChunks;
 import dev.rafthttp.testkit.Stubs;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -28,15 +30,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.eclipse.jetty.http.HttpFields;
-import org.eclipse.jetty.server.Components;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
-import org.eclipse.jetty.util.thread.Scheduler;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
@@ -57,6 +56,24 @@ public class PostedMessagesFuzzTest {
                     && responseBody.get("dropped").equals(other.responseBody.get("dropped"))
                     && responseBody.has("error") == other.responseBody.has("error");
         }
+    }
+
+    private static final class UnstorableSnapshot implements LargeSnapshot {
+        @Override
+        public void append(ByteBuffer bytes) {}
+
+        @Override
+        public Message parse() throws IOException {
+            throw new IOException("no space");
+        }
+
+        @Override
+        public boolean send(RoutedMessage snapshot) {
+            throw new AssertionError();
+        }
+
+        @Override
+        public void close() {}
     }
 
     /** Jazzer's entry. */
@@ -80,7 +97,7 @@ public class PostedMessagesFuzzTest {
             throw new AssertionError("whole: " + whole + "\ncut: " + cut);
         }
         assertThat(whole.responseBody.get("accepted").getAsLong()).isEqualTo(whole.sent.size());
-        assertThat(whole.status).isIn(200, 400, 413);
+        assertThat(whole.status).isIn(200, 400, 413, 507);
         assertThat(whole.responseBody.has("error")).isEqualTo(whole.status != 200);
     }
 
@@ -105,7 +122,8 @@ public class PostedMessagesFuzzTest {
             return null;
         });
         int[] ends = {0};
-        PostedMessages posted = new PostedMessages(OUTGOING, request(), response, Callback.from(() -> ends[0]++));
+        PostedMessages posted = new PostedMessages(
+                OUTGOING, bytes -> new UnstorableSnapshot(), request(), response, Callback.from(() -> ends[0]++));
         RequestBody.Sink sink = format.apply(posted);
         boolean goesOn = true;
         for (byte[] piece : pieces) {
@@ -123,12 +141,9 @@ public class PostedMessagesFuzzTest {
     }
 
     private static Request request() {
-        Scheduler scheduler = Stubs.of(Scheduler.class, (method, given) -> (Scheduler.Task) () -> true);
-        Components components =
-                Stubs.of(Components.class, (method, given) -> method.equals("getScheduler") ? scheduler : null);
         return Stubs.of(Request.class, (method, given) -> switch (method) {
             case "getHeaders" -> HttpFields.EMPTY;
-            case "getComponents" -> components;
+
             case "getConnectionMetaData" -> NoConnection.META_DATA;
             default -> throw new AssertionError(method);
         });
@@ -145,8 +160,8 @@ public class PostedMessagesFuzzTest {
                 List.of(new NodePeer(PEER, List.of(URI.create("http://127.0.0.1:1")), Dialect.PUSH)),
                 Path.of("no-such-folder"));
         StreamControl streams =
-                Stubs.of(StreamControl.class, (method, given) -> method.equals("flush") || OFFERED.add(given[0]));
+                Stubs.of(StreamControl.class, (method, given) -> !method.equals("enqueue") || OFFERED.add(given[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));
-        return new Outgoing(NODE, peers, streams, events, Instruments.of(Experiment.NONE, Optional.empty()), 64 << 20);
+        return Parts.outgoing(NODE, peers, streams, events);
     }
 }

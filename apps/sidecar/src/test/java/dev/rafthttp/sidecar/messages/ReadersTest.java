@@ -6,12 +6,12 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.fixture.Parts;
 import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -47,8 +47,8 @@ class ReadersTest {
     /** The leaving reader waits up to this number of spins longer than the new one, so that they meet at every step. */
     private static final int SPINS = 500;
 
-    private final NodeInbox inbox = new NodeInbox(HeapLimits.OF_JVM.queueBytes(), dropped -> {});
-    private final Readers readers = new Readers(inbox);
+    private final NodeAttachment attachment = Parts.attachment();
+    private final Readers readers = new Readers(attachment);
     private final ExecutorService going = Executors.newSingleThreadExecutor();
     private final Queue<Integer> writes = new ConcurrentLinkedQueue<>();
     private final AtomicInteger handoffs = new AtomicInteger();
@@ -100,9 +100,9 @@ class ReadersTest {
     }
 
     private void assertTheLastReaderGetsMessages() throws InterruptedException {
-        assertThat(readers.isAttached()).isTrue();
-        inbox.put(new Envelope(new MemberId(1), 0, message(1)));
-        assertThat(inbox.size()).as("left waiting").isZero();
+        assertThat(attachment.isAttached()).isTrue();
+        attachment.put(new Envelope(new MemberId(1), 0, message(1)));
+        assertThat(attachment.status().messages()).as("left waiting").isZero();
     }
 
     private static Message message(long index) {
@@ -142,11 +142,11 @@ class ReadersTest {
         read(new ByteArrayEndPoint());
         writes.clear();
 
-        onEventLoop(() -> IntStream.range(0, 100).forEach(i -> inbox.put(envelope)));
+        onEventLoop(() -> IntStream.range(0, 100).forEach(i -> attachment.put(envelope)));
 
         assertThat(writes).containsExactly(100 * NodeFrames.size(envelope));
         assertThat(handoffs).hasValue(0);
-        assertThat(inbox.status().taken()).isEqualTo(100);
+        assertThat(attachment.status().taken()).isEqualTo(100);
     }
 
     @Test
@@ -160,12 +160,12 @@ class ReadersTest {
         read(new ByteArrayEndPoint());
 
         onEventLoop(() -> {
-            IntStream.range(0, 100).forEach(i -> inbox.put(envelope));
-            assertThat(inbox.size()).isGreaterThan(90);
+            IntStream.range(0, 100).forEach(i -> attachment.put(envelope));
+            assertThat(attachment.status().messages()).isGreaterThan(90);
         });
 
         assertThat(writes.stream().mapToInt(bytes -> bytes).sum()).isEqualTo(100 * NodeFrames.size(envelope));
-        assertThat(inbox.status().taken()).isEqualTo(100);
+        assertThat(attachment.status().taken()).isEqualTo(100);
     }
 
     /**
@@ -236,11 +236,13 @@ class ReadersTest {
             meet(waiting);
             read(newer);
             gone.get(20, TimeUnit.SECONDS);
-            assertThat(readers.isAttached()).as("race %d", race).isTrue();
+            assertThat(attachment.isAttached()).as("race %d", race).isTrue();
 
-            inbox.put(new Envelope(new MemberId(1), 0, message(race)));
+            attachment.put(new Envelope(new MemberId(1), 0, message(race)));
 
-            assertThat(inbox.size()).as("left waiting after race %d", race).isZero();
+            assertThat(attachment.status().messages())
+                    .as("left waiting after race %d", race)
+                    .isZero();
             older = newer;
         }
     }

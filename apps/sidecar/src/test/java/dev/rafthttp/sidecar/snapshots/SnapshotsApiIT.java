@@ -11,14 +11,13 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.admin.api.Instruments;
-import dev.rafthttp.admin.config.Experiment;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.ApiServer;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
+import dev.rafthttp.sidecar.fixture.Parts;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.messages.Outgoing;
@@ -47,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,21 +89,18 @@ class SnapshotsApiIT {
                         new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH),
                         new NodePeer(C, List.of(FreeUrls.next()), Dialect.PUSH)),
                 folder);
-        Outgoing outgoing = new Outgoing(
-                A,
-                peers,
-                doing(StreamControl.class),
-                events,
-                Instruments.of(Experiment.NONE, Optional.empty()),
-                64 << 20);
+        Outgoing outgoing = Parts.outgoing(A, peers, doing(StreamControl.class), events);
         FileSnapshotStore files = new FileSnapshotStore(folder.resolve("snapshot-data"));
         snapshots = new OutgoingSnapshots(
                 transport,
+                doing(StreamControl.class),
                 outgoing,
                 new SnapshotEvents(events),
                 files,
                 new SourceDirectory(Optional.empty()),
-                MAX_PENDING);
+                MAX_PENDING,
+                1 << 20,
+                ForkJoinPool.commonPool());
         SnapshotsApi api = new SnapshotsApi(snapshots, new ReceivedSnapshots(files), Duration.ofDays(1));
         server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
         server.start();

@@ -2,22 +2,73 @@ package dev.rafthttp.sidecarclient.protocol;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 
 /**
- * The frames between a node and its sidecar: those of the message stream, each of which may have a header before it:
- * {@code "ENVELOPE", u64 group, u64 member}. The connection is local, so the format is made to be easy, not short.
+ * The frames between a node and its sidecar: a big-endian u64 length and a message, optionally after prefixes. Each
+ * prefix starts with eight ASCII characters, which cannot be mistaken for a length.
+ *
+ * <pre>
+ * "SEPARATE" u64 size               the MsgSnap has separate data; sidecar to node, before any other prefix
+ * "ENVELOPE" u64 group, u64 member  the message belongs to a group
+ * "OVERFLOW" u64 group, u64 member  a frame of its own: the node dropped received messages; node to sidecar
+ * </pre>
  */
 public final class NodeFrames {
-    /** "ENVELOPE" in ASCII. It stands where a length would, and is far above any. */
-    static final long MARKER = 0x454E56454C4F5045L;
+    /** A larger MsgSnap is sent as an upload, and should not share a request with heartbeats. */
+    public static final int LARGE_BYTES = 512 << 10;
+
+    static final long ENVELOPE = marker("ENVELOPE");
+    static final long SEPARATE = marker("SEPARATE");
+    static final long OVERFLOW = marker("OVERFLOW");
 
     private static final int HEADER_BYTES = 3 * Long.BYTES;
 
     private NodeFrames() {}
+
+    private static long marker(String ascii) {
+        return StandardCharsets.US_ASCII.encode(ascii).getLong();
+    }
+
+    static boolean isMarker(long value) {
+        return value == ENVELOPE || value == SEPARATE || value == OVERFLOW;
+    }
+
+    /** Returns the frame that reports dropped messages of a group to the member that sent them. */
+    public static ByteBuffer overflow(long group, MemberId member) {
+        return ByteBuffer.allocate(HEADER_BYTES)
+                .putLong(OVERFLOW)
+                .putLong(group)
+                .putLong(member.value())
+                .flip();
+    }
+
+    /** Returns the prefix of a MsgSnap that has this many bytes of separate data. */
+    public static ByteBuffer separateData(long bytes) {
+        return ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(SEPARATE)
+                .putLong(bytes)
+                .flip();
+    }
+
+    /** Returns the part of a frame that precedes an encoded message of this length. */
+    public static ByteBuffer header(long group, MemberId member, long length) {
+        ByteBuffer header = ByteBuffer.allocate(overhead(group));
+        putHeader(group, member.value(), length, header);
+        return header.flip();
+    }
+
+    private static void putHeader(long group, long member, long length, ByteBuffer out) {
+        if (group != Envelope.NO_GROUP) {
+            out.putLong(ENVELOPE).putLong(group).putLong(member);
+        }
+        out.putLong(length);
+    }
 
     /** The bytes of a frame, without those of its message. */
     public static int overhead(long group) {
@@ -39,11 +90,8 @@ public final class NodeFrames {
 
     /** Appends a frame to a heap buffer that has room for it. A message of no group has no header. */
     static void put(long group, long member, Message message, ByteBuffer out) {
-        if (group != Envelope.NO_GROUP) {
-            out.putLong(MARKER).putLong(group).putLong(member);
-        }
         int size = message.getSerializedSize();
-        out.putLong(size);
+        putHeader(group, member, size, out);
         try {
             message.writeTo(CodedOutputStream.newInstance(out.array(), out.arrayOffset() + out.position(), size));
         } catch (IOException e) {

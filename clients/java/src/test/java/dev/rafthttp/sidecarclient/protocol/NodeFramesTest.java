@@ -74,7 +74,7 @@ class NodeFramesTest implements NodeFrameDecoder.Sink {
 
     @Test
     void shouldUseMemoryOnlyForWhatHasArrivedWhenALargeLengthIsAnnounced() {
-        decoder.decode(ByteBuffer.allocate(9).putLong(0, 4 << 20), this);
+        decoder.decode(ByteBuffer.allocate(100).putLong(0, 4 << 20), this);
 
         assertThat(uses).containsExactly(64L << 10);
         assertThat(decoder.isAtFrameBoundary()).isFalse();

@@ -1,0 +1,88 @@
+package dev.rafthttp.sidecar;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.admin.api.Instruments;
+import dev.rafthttp.admin.faults.FaultInjector;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecar.messages.NodeAttachment;
+import dev.rafthttp.sidecar.messages.NodeInbox;
+import dev.rafthttp.sidecar.messages.NodePath;
+import dev.rafthttp.sidecar.messages.ReceivedSnapshot;
+import dev.rafthttp.sidecar.messages.SuspensionDetector;
+import dev.rafthttp.sidecar.snapshots.IncomingSnapshots;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.relay.StreamControl;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** Passes received messages through the tap and the fault rules to the attached node. Thread-safe. */
+final class Incoming implements IncomingSnapshots.Node {
+    private final MemberId member;
+    private final Instruments instruments;
+    private final StreamControl streams;
+    private final NodeAttachment attachment;
+    private final SuspensionDetector suspension;
+
+    Incoming(
+            MemberId member,
+            Instruments instruments,
+            StreamControl streams,
+            NodeAttachment attachment,
+            SuspensionDetector suspension) {
+        this.member = member;
+        this.instruments = instruments;
+        this.streams = streams;
+        this.attachment = attachment;
+        this.suspension = suspension;
+    }
+
+    /** Implements {@code RaftCallback.process}. */
+    CompletionStage<Void> process(Envelope envelope) {
+        RoutedMessage routed = observe(envelope);
+        Optional<FaultInjector> faults = instruments.faults();
+        return faults.isEmpty() ? enqueue(envelope) : faults.get().pass(routed, path(routed, () -> enqueue(envelope)));
+    }
+
+    /** The stream of a group's MsgSnap is shared, so only other snapshots hold their request until the node has them. */
+    private CompletionStage<Void> enqueue(Envelope envelope) {
+        boolean isPostedSnapshot =
+                envelope.group() == Envelope.NO_GROUP && envelope.message().getType() == MessageType.MsgSnap;
+        return isPostedSnapshot ? attachment.put(ReceivedSnapshot.of(envelope)) : attachment.put(envelope);
+    }
+
+    @Override
+    public boolean inlinesData() {
+        return attachment.inbox().filter(NodeInbox::inlinesData).isPresent();
+    }
+
+    @Override
+    public CompletionStage<Void> deliver(ReceivedSnapshot snapshot) {
+        RoutedMessage routed = observe(snapshot.envelope());
+        if (instruments
+                .faults()
+                .filter(faults -> faults.loses(routed, path(routed, () -> RaftCallback.TAKEN)))
+                .isPresent()) {
+            snapshot.fail(new IOException("dropped by a fault rule"));
+            return snapshot.delivery();
+        }
+        return attachment.put(snapshot);
+    }
+
+    private RoutedMessage observe(Envelope envelope) {
+        // After a suspension this detaches the node, so that it does not get this stale message.
+        suspension.epoch();
+        RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
+        instruments.tap().saw(routed);
+        instruments.raft().saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+        return routed;
+    }
+
+    private NodePath path(RoutedMessage routed, Supplier<CompletionStage<Void>> onward) {
+        return new NodePath(streams, Direction.INBOUND, routed, onward, () -> {});
+    }
+}

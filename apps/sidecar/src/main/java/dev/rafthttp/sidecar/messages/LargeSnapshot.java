@@ -1,0 +1,43 @@
+package dev.rafthttp.sidecar.messages;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.raftpb.Message;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * A MsgSnap from the node that is collected on disk instead of in memory. One thread at a time uses it, and ends with
+ * {@link #send} or {@link #close}.
+ */
+public interface LargeSnapshot extends AutoCloseable {
+    /** Creates large snapshots. Does not block. */
+    @FunctionalInterface
+    interface Factory {
+        /** @param bytes the size of the encoded message */
+        LargeSnapshot create(long bytes);
+    }
+
+    /** Appends the next part of the encoded message. May block, except on an event loop. {@link #parse} reports failures. */
+    void append(ByteBuffer bytes);
+
+    /**
+     * Returns the complete message without its snapshot data. Blocks.
+     *
+     * @throws InvalidProtocolBufferException if the bytes are not a message
+     * @throws FrameTooLargeException if the message is too large even without its data
+     * @throws IOException if it could not be stored
+     */
+    Message parse() throws IOException;
+
+    /**
+     * Sends the parsed and validated message with its data. Raft gets exactly one report.
+     *
+     * @return false if it was dropped at once
+     */
+    boolean send(RoutedMessage snapshot);
+
+    @Override
+    void close();
+}

@@ -1,0 +1,151 @@
+package dev.rafthttp.sidecar.messages;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.StreamControl;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks which node process, if any, receives this member's messages. Each attachment has its own {@link NodeInbox}.
+ * When it ends, the inbox is discarded and the transport closes the peers' streams, which makes the peers discard their
+ * queues too. So no message reaches a later process.
+ *
+ * <p>Thread-safe. Attaching and detaching hold this object's lock; delivery does not.
+ */
+public final class NodeAttachment {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeAttachment.class);
+
+    private final StreamControl streams;
+    private final long maxBytes;
+    private final NodeCounters counters = new NodeCounters();
+    private volatile @Nullable NodeInbox current;
+    private boolean closed;
+
+    /**
+     * The messages for the node.
+     *
+     * @param messages how many are queued
+     * @param backpressured how many more wait for queue space, each pausing its stream or post
+     * @param taken how many have been handed to a node
+     * @param inDoubt how many of those were being written when the node's connection was lost
+     * @param rejected how many of those the node's callback rejected
+     * @param discarded how many were still queued when their node detached
+     */
+    public record Status(int messages, int backpressured, long taken, long inDoubt, long rejected, long discarded) {}
+
+    /**
+     * Starts without a node, so the transport stops receiving.
+     *
+     * @param maxBytes the capacity of each inbox
+     */
+    public NodeAttachment(StreamControl streams, long maxBytes) {
+        this.streams = streams;
+        this.maxBytes = maxBytes;
+        streams.stopReceiving();
+    }
+
+    /**
+     * Attaches a node, replacing the current one.
+     *
+     * @param inlinesData whether the node wants separate snapshot data inside its MsgSnap
+     * @return its empty inbox, which is already closed if the sidecar is shutting down
+     */
+    synchronized NodeInbox attach(boolean inlinesData) {
+        detach("replaced by a new reader");
+        NodeInbox inbox = new NodeInbox(NodeInbox.MAX_MESSAGES, maxBytes, inlinesData, counters, this::dropped);
+        if (closed) {
+            inbox.close();
+        } else {
+            current = inbox;
+            streams.startReceiving();
+            LOG.info("node attached");
+        }
+        return inbox;
+    }
+
+    /** Detaches the node that owns an inbox, unless it has been replaced. */
+    synchronized void detach(NodeInbox inbox, String reason) {
+        if (inbox.equals(current)) {
+            detach(reason);
+        }
+    }
+
+    /** Detaches the current node, if there is one. */
+    public synchronized void detach(String reason) {
+        NodeInbox inbox = current;
+        if (inbox != null) {
+            // First, because closing the inbox resumes the streams that it has paused.
+            streams.stopReceiving();
+            current = null;
+            LOG.info("node detached: {}; discarding {} queued messages", reason, inbox.size() + inbox.backpressured());
+            inbox.close();
+        }
+    }
+
+    /** Detaches the node and accepts no other. */
+    public synchronized void close() {
+        closed = true;
+        detach("the sidecar is shutting down");
+    }
+
+    /** Returns the inbox of the attached node. */
+    public Optional<NodeInbox> inbox() {
+        return Optional.ofNullable(current);
+    }
+
+    public boolean isAttached() {
+        return current != null;
+    }
+
+    /**
+     * Queues a message for the attached node, as {@link NodeInbox#put(Envelope)} does.
+     *
+     * @return a failed stage if no node is attached
+     */
+    public CompletionStage<Void> put(Envelope envelope) {
+        NodeInbox inbox = current;
+        return inbox == null ? counters.discard() : inbox.put(envelope);
+    }
+
+    /** Queues a snapshot for the attached node, or fails it. */
+    public CompletionStage<Void> put(ReceivedSnapshot snapshot) {
+        NodeInbox inbox = current;
+        if (inbox == null) {
+            counters.discarded.increment();
+            snapshot.fail(NodeCounters.detached());
+        } else {
+            inbox.put(snapshot);
+        }
+        return snapshot.delivery();
+    }
+
+    /** Tells the sender's Raft about a message that the transport has acknowledged but the node will not get. */
+    private void dropped(Envelope envelope) {
+        if (envelope.group() != Envelope.NO_GROUP) {
+            streams.backlogFull(envelope);
+        } else {
+            // Without groups, only a closed stream carries that news.
+            StreamType type =
+                    envelope.message().getType() == MessageType.MsgApp ? StreamType.MSGAPP : StreamType.MESSAGE;
+            streams.close(envelope.peer(), type, Direction.INBOUND, new IOException("the node rejected a message"));
+        }
+    }
+
+    public Status status() {
+        Optional<NodeInbox> inbox = inbox();
+        return new Status(
+                inbox.map(NodeInbox::size).orElse(0),
+                inbox.map(NodeInbox::backpressured).orElse(0),
+                counters.taken.sum(),
+                counters.inDoubt.sum(),
+                counters.rejected.sum(),
+                counters.discarded.sum());
+    }
+}

@@ -1,0 +1,24 @@
+package dev.rafthttp.sidecar.messages;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The totals of {@link NodeAttachment.Status}, which outlive each attachment. Thread-safe. */
+final class NodeCounters {
+    final LongAdder taken = new LongAdder();
+    final LongAdder inDoubt = new LongAdder();
+    final LongAdder rejected = new LongAdder();
+    final LongAdder discarded = new LongAdder();
+
+    /** Counts a message that arrived too late for its node, and returns the stage that rejects it. */
+    CompletionStage<Void> discard() {
+        discarded.increment();
+        return CompletableFuture.failedStage(detached());
+    }
+
+    static RejectedExecutionException detached() {
+        return new RejectedExecutionException("the Raft node has detached");
+    }
+}

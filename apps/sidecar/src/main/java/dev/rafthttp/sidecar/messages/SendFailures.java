@@ -1,0 +1,142 @@
+package dev.rafthttp.sidecar.messages;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Remembers recurring failures to send to each peer, for the {@code problems} in the status. Thread-safe. */
+public final class SendFailures implements TransportListener {
+    /** Raft retries within seconds, so a failure that has not recurred for this long is over. */
+    private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    /** Drops within this time belong to one overflow. */
+    private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private static final int MIN_OVERFLOWS = 3;
+    private static final int MIN_SNAPSHOT_FAILURES = 2;
+
+    private final LongSupplier clock;
+
+    /** Has an entry for each current peer. */
+    private final Map<MemberId, History> peers = new ConcurrentHashMap<>();
+
+    /** Consecutive failures of one kind. */
+    private record Streak(int count, long lastNanos, String cause) {}
+
+    /** @param clock nanoseconds, as {@link System#nanoTime} */
+    public SendFailures(LongSupplier clock) {
+        this.clock = clock;
+    }
+
+    @Override
+    public PeerListener forPeer(MemberId peer) {
+        return new History(peer);
+    }
+
+    /** Records a snapshot that failed before it reached the transport. */
+    void snapshotFailed(MemberId peer, long group, String cause) {
+        History history = peers.get(peer);
+        if (history != null) {
+            history.snapshotReported(group, Optional.of(cause));
+        }
+    }
+
+    /** Returns why the last snapshot of a group to a peer failed. */
+    public Optional<String> snapshotFailure(MemberId peer, long group) {
+        return Optional.ofNullable(peers.get(peer)).flatMap(history -> history.snapshotFailure(group));
+    }
+
+    /** Adds the failures that keep recurring. */
+    public void addTo(Diagnosis diagnosis, long queueBytes) {
+        peers.values().forEach(history -> history.addTo(diagnosis, queueBytes));
+    }
+
+    private final class History implements PeerListener {
+        private final MemberId peer;
+
+        // Guarded by this. Snapshot failures are by group, the oldest first.
+        private final Map<Long, Streak> snapshots = new LinkedHashMap<>();
+        private @Nullable Streak overflows;
+
+        History(MemberId peer) {
+            this.peer = peer;
+        }
+
+        @Override
+        public void started(Supplier<PeerStatus> status) {
+            peers.put(peer, this);
+        }
+
+        @Override
+        public void closed() {
+            peers.remove(peer, this);
+        }
+
+        @Override
+        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+            if (reason == DropReason.QUEUE_FULL && type == MessageType.MsgApp) {
+                overflowed();
+            }
+        }
+
+        private synchronized void overflowed() {
+            if (overflows == null || clock.getAsLong() - overflows.lastNanos >= BURST_NANOS) {
+                overflows = extend(overflows, "");
+            }
+        }
+
+        @Override
+        public synchronized void snapshotReported(long group, Optional<String> failure) {
+            Streak before = snapshots.remove(group);
+            failure.ifPresent(cause -> snapshots.put(group, extend(before, cause)));
+            removeExpired();
+        }
+
+        private Streak extend(@Nullable Streak before, String cause) {
+            return new Streak(before == null || isExpired(before) ? 1 : before.count + 1, clock.getAsLong(), cause);
+        }
+
+        private boolean isExpired(Streak streak) {
+            return clock.getAsLong() - streak.lastNanos > EXPIRY_NANOS;
+        }
+
+        private void removeExpired() {
+            for (Iterator<Streak> oldest = snapshots.values().iterator();
+                    oldest.hasNext() && isExpired(oldest.next()); ) {
+                oldest.remove();
+            }
+        }
+
+        synchronized Optional<String> snapshotFailure(long group) {
+            return Optional.ofNullable(snapshots.get(group)).map(Streak::cause);
+        }
+
+        synchronized void addTo(Diagnosis diagnosis, long queueBytes) {
+            removeExpired();
+            snapshots.entrySet().stream()
+                    .filter(each -> each.getValue().count >= MIN_SNAPSHOT_FAILURES)
+                    .max(Comparator.comparingInt(each -> each.getValue().count))
+                    .ifPresent(worst -> diagnosis.snapshotFailing(
+                            peer, worst.getKey(), worst.getValue().count, worst.getValue().cause));
+            if (overflows != null && overflows.count >= MIN_OVERFLOWS && !isExpired(overflows)) {
+                diagnosis.queueOverflowing(peer, queueBytes);
+            }
+        }
+    }
+}

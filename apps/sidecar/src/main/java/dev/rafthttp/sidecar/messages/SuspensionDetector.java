@@ -1,0 +1,68 @@
+package dev.rafthttp.sidecar.messages;
+
+import dev.rafthttp.admin.events.Coalescer;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects that this process has not run for seconds, as after SIGSTOP or a frozen VM. Its sockets may then hold old
+ * messages. Raft ignores most of those, but would commit an old proposal after newer writes. etcd's read deadline
+ * discards such connections, and so does the sidecar.
+ *
+ * <p>Thread-safe. Readers call {@link #epoch} before they use their input, because they may resume before the timer.
+ */
+public final class SuspensionDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(SuspensionDetector.class);
+
+    /** Leaves a margin below etcd's read timeout of 5 s. */
+    private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+    private static final long TICK_MILLIS = 250;
+
+    private final LongSupplier clock;
+    private final Runnable resumed;
+    private volatile long lastTickNanos;
+    private volatile boolean started;
+    private final AtomicInteger epoch = new AtomicInteger();
+
+    /** @param resumed runs after each suspension, before any call of {@link #epoch} returns */
+    public SuspensionDetector(LongSupplier clock, Runnable resumed) {
+        this.clock = clock;
+        this.resumed = resumed;
+    }
+
+    /** Starts the timer, which runs until the scheduler stops. */
+    public void start(Coalescer.Later scheduler) {
+        tick(scheduler);
+        started = true;
+    }
+
+    private void tick(Coalescer.Later scheduler) {
+        update();
+        scheduler.run(() -> tick(scheduler), TICK_MILLIS);
+    }
+
+    /** Returns the number of suspensions so far. */
+    public int epoch() {
+        if (started && clock.getAsLong() - lastTickNanos >= LIMIT_NANOS) {
+            update();
+        }
+        return epoch.get();
+    }
+
+    private synchronized void update() {
+        long now = clock.getAsLong();
+        long gap = now - lastTickNanos;
+        if (started && gap >= LIMIT_NANOS) {
+            LOG.warn(
+                    "process was suspended for {} ms; closing the node's connections",
+                    TimeUnit.NANOSECONDS.toMillis(gap));
+            epoch.incrementAndGet();
+            resumed.run();
+        }
+        lastTickNanos = now;
+    }
+}

@@ -1,0 +1,230 @@
+package dev.rafthttp.sidecar.snapshots;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.support.Messages;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import org.eclipse.jetty.util.IO;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An encoded MsgSnap in a spool file. After {@link #parse}, it serves the message's {@code snapshot.data} as a source.
+ * One thread at a time appends and parses; any thread may then read or close it.
+ */
+final class SpooledMessage implements AutoCloseable {
+    private static final int MAX_VARINT_BYTES = 10;
+
+    /** The JDK caches a direct buffer as large as a thread's largest read or write. */
+    private static final int IO_BYTES = 64 << 10;
+
+    private final SpoolSpace space;
+    private final long bytes;
+
+    /** Bytes that arrived on an event loop, which must not wait for the disk. At most one read. */
+    private ByteString unwritten = ByteString.EMPTY;
+
+    private @Nullable IOException failure;
+    private long dataOffset;
+    private long dataBytes;
+
+    // Guarded by this.
+    private @Nullable FileChannel file;
+    private long reserved;
+
+    /** A protobuf field in the file. */
+    private record Field(int tag, long start, long valueStart, long end) {
+        boolean isBytes(int number) {
+            return WireFormat.getTagFieldNumber(tag) == number
+                    && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED;
+        }
+    }
+
+    /** @param bytes the size of the encoded message */
+    SpooledMessage(SpoolSpace space, long bytes) {
+        this.space = space;
+        this.bytes = bytes;
+    }
+
+    /** Appends the next part. After a failure the rest is discarded, and {@link #parse} throws. */
+    void append(ByteBuffer part) {
+        if (failure != null) {
+            return;
+        }
+        if (EventLoop.isCurrent()) {
+            unwritten = unwritten.concat(ByteString.copyFrom(part));
+            return;
+        }
+        try {
+            write(unwritten.asReadOnlyByteBuffer());
+            unwritten = ByteString.EMPTY;
+            write(part);
+        } catch (IOException e) {
+            failure = e;
+            close();
+        }
+    }
+
+    private void write(ByteBuffer part) throws IOException {
+        FileChannel out = file();
+        while (part.hasRemaining()) {
+            int written = out.write(part.slice(part.position(), Math.min(part.remaining(), IO_BYTES)));
+            part.position(part.position() + written);
+        }
+    }
+
+    private synchronized FileChannel file() throws IOException {
+        if (file == null) {
+            space.reserve(bytes);
+            reserved = bytes;
+            file = space.open();
+        }
+        return file;
+    }
+
+    /**
+     * Parses everything but the snapshot data, and locates that.
+     *
+     * @param maxBytes the size limit of the message without its data
+     * @throws FrameTooLargeException if that limit is exceeded
+     */
+    Message parse(int maxBytes) throws IOException {
+        if (failure != null) {
+            throw failure;
+        }
+        Outline outline = new Outline(maxBytes);
+        for (long position = 0; position < bytes; ) {
+            Field field = fieldAt(position, bytes);
+            if (field.isBytes(Message.SNAPSHOT_FIELD_NUMBER)) {
+                scanSnapshot(field, outline);
+            } else {
+                outline.message.write(outline.read(field));
+            }
+            position = field.end;
+        }
+        CodedOutputStream out = CodedOutputStream.newInstance(outline.message);
+        out.writeBytes(Message.SNAPSHOT_FIELD_NUMBER, outline.snapshot.toByteString());
+        out.flush();
+        ByteString encoded = outline.message.toByteString();
+        Messages.heapBytesToParse(encoded, 2L * maxBytes);
+        return Messages.parse(encoded);
+    }
+
+    private void scanSnapshot(Field snapshot, Outline outline) throws IOException {
+        for (long position = snapshot.valueStart; position < snapshot.end; ) {
+            Field field = fieldAt(position, snapshot.end);
+            if (field.isBytes(Snapshot.DATA_FIELD_NUMBER)) {
+                dataOffset = field.valueStart;
+                dataBytes = field.end - field.valueStart;
+            } else {
+                outline.snapshot.write(outline.read(field));
+            }
+            position = field.end;
+        }
+    }
+
+    /** Collects the fields other than the snapshot data, within a size limit. */
+    private final class Outline {
+        private final ByteString.Output message = ByteString.newOutput();
+        private final ByteString.Output snapshot = ByteString.newOutput();
+        private final int maxBytes;
+
+        Outline(int maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        byte[] read(Field field) throws IOException {
+            long size = field.end - field.start;
+            if (message.size() + size + snapshot.size() > maxBytes) {
+                throw new FrameTooLargeException(
+                        "MsgSnap exceeds the limit of " + maxBytes + " bytes for fields other than snapshot.data");
+            }
+            return readFully(field.start, (int) size);
+        }
+    }
+
+    private Field fieldAt(long start, long limit) throws IOException {
+        CodedInputStream in =
+                CodedInputStream.newInstance(readFully(start, (int) Math.min(2 * MAX_VARINT_BYTES, limit - start)));
+        int tag = in.readTag();
+        long length = 0;
+        if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+            length = in.readRawVarint64();
+        } else {
+            in.skipField(tag);
+        }
+        long valueStart = start + in.getTotalBytesRead();
+        if (length < 0 || length > limit - valueStart) {
+            throw new InvalidProtocolBufferException(
+                    "the field at byte " + start + " extends beyond the end of its message");
+        }
+        return new Field(tag, start, valueStart, valueStart + length);
+    }
+
+    private byte[] readFully(long position, int count) throws IOException {
+        ByteBuffer target = ByteBuffer.allocate(count);
+        while (target.position() < count) {
+
+            target.limit(Math.min(count, target.position() + IO_BYTES));
+            if (file().read(target, position + target.position()) < 0) {
+                throw new EOFException("spool file ended before its size of " + bytes + " bytes");
+            }
+        }
+        return target.array();
+    }
+
+    /** Returns the size of the encoded message. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** Reads the snapshot data into memory. */
+    ByteString readData() throws IOException {
+        return UnsafeByteOperations.unsafeWrap(readFully(dataOffset, Math.toIntExact(dataBytes)));
+    }
+
+    /** Returns the snapshot data. Closing the source does not close this message. */
+    SnapshotSource data() {
+        return new SnapshotSource() {
+            @Override
+            public long size() {
+                return dataBytes;
+            }
+
+            @Override
+            public int read(long position, ByteBuffer target) throws IOException {
+                if (position == dataBytes) {
+                    return -1;
+                }
+                target.limit(target.position() + (int) Math.min(target.remaining(), dataBytes - position));
+                return file().read(target, dataOffset + position);
+            }
+
+            @Override
+            public boolean canRewind() {
+                return true;
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public synchronized void close() {
+        space.release(reserved);
+        reserved = 0;
+        IO.close(file);
+    }
+}

@@ -1,0 +1,67 @@
+package dev.rafthttp.sidecar.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.admin.diagnosis.Diagnosis;
+import dev.rafthttp.admin.diagnosis.Problem;
+import dev.rafthttp.admin.raft.RaftObserver;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Direction;
+import dev.rafthttp.spi.PeerListener;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class SendFailuresTest {
+    private final AtomicLong nanos = new AtomicLong();
+    private final SendFailures failures = new SendFailures(nanos::get);
+    private final PeerListener peer = failures.forPeer(new MemberId(2));
+
+    @BeforeEach
+    void addPeer() {
+        peer.started(() -> {
+            throw new AssertionError();
+        });
+    }
+
+    private List<Problem> problems() {
+        Diagnosis diagnosis = new Diagnosis(MemberId::toString);
+        failures.addTo(diagnosis, 16 << 20);
+        return diagnosis.problems(new RaftObserver(Optional.empty()).status(), List.of());
+    }
+
+    private void overflowAfter(int seconds) {
+        nanos.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
+        for (int i = 0; i < 100; i++) {
+            peer.dropped(Direction.OUTBOUND, Lane.MSGAPP, 0, MessageType.MsgApp, DropReason.QUEUE_FULL);
+        }
+    }
+
+    @Test
+    void shouldNameInFlightLimitOnlyWhileQueueKeepsOverflowing() {
+        overflowAfter(0);
+        assertThat(problems()).isEmpty();
+
+        overflowAfter(1);
+        overflowAfter(1);
+        assertThat(problems()).singleElement().asString().contains("queue_overflowing", "16.0 MiB", "MaxInflightBytes");
+
+        overflowAfter(120);
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void shouldShowFailingSnapshotOfOneGroupWhileOthersSucceed() {
+        peer.snapshotReported(7, Optional.of("disk full"));
+        peer.snapshotReported(8, Optional.empty());
+        peer.snapshotReported(7, Optional.of("disk full"));
+
+        assertThat(problems()).singleElement().asString().contains("snapshot_failing", "group 7", "disk full");
+    }
+}
