@@ -183,6 +183,6 @@ class NodeAttachmentIT extends SidecarFixture {
 
         attach(nodeB);
 
-        assertThat(awaitEvent(sent, "snapshot-status").toString()).contains("failure", "no Raft node is attached");
+        assertThat(awaitEvent(sent, "snapshot-status").toString()).contains("failure", "the Raft node has detached");
     }
 }

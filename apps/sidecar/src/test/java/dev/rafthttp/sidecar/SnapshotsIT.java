@@ -404,7 +404,7 @@ class SnapshotsIT extends SidecarFixture {
     @Test
     void shouldRespondEarlyAndBeginAgainFromTheSpoolWhenThePeerLosesWhatItHad() throws Exception {
         a();
-        b(Optional.empty());
+        Sidecar first = b(Optional.empty());
         BufferedReader sent = lines(nodeA.resolve("/v1/events"));
         BufferedReader come = lines(nodeB.resolve("/v1/events"));
         // More than the transport buffers, and minutes at this rate.
@@ -415,11 +415,12 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(nextEvent(come, "transferring").get("id").getAsString()).isEqualTo("a-1-50");
         assertThat(nextEvent(sent, "remainingSeconds").get("phase").getAsString())
                 .isIn("transferring", "resuming");
-        setPeersOfB("");
+        first.close();
+        running.remove(first);
         for (Path partial : filesOf("b")) {
             Files.deleteIfExists(partial);
         }
-        setPeersOfB("\"a\":{\"urls\":[\"" + peerA + "\"]}");
+        b(Optional.empty());
         setRate(0);
 
         JsonObject end = nextEvent(sent, "\"state\":\"f");
@@ -428,13 +429,6 @@ class SnapshotsIT extends SidecarFixture {
         assertThat(fetch("GET", "1-50").body()).isEqualTo(large);
         assertThat(filesOf("a")).isEmpty();
         assertThat(filesOf("b")).hasSize(1);
-    }
-
-    private void setPeersOfB(String peers) throws Exception {
-        byte[] body = ("{\"peers\":{" + peers + "},\"removed\":[]}").getBytes(StandardCharsets.UTF_8);
-        assertThat(ask("PUT", nodeB.resolve("/v1/peers"), "application/json", body)
-                        .statusCode())
-                .isEqualTo(200);
     }
 
     private void startWithQuotas(long ofA, long ofB) {

@@ -25,6 +25,7 @@ public enum Refusal {
     METHOD_NOT_ALLOWED(405, "Method Not Allowed"),
     NOT_RUNNING(503, "transport not running"),
     NO_NODE(503, "no Raft node is attached"),
+    NODE_DETACHED(503, "the Raft node has detached"),
     // WIRE: only the words tell which of these 412 is meant.
     INCOMPATIBLE_VERSION(412, "incompatible version", Meaning.INCOMPATIBLE_VERSION),
     CLUSTER_ID_MISMATCH(412, "cluster ID mismatch", Meaning.OTHER_CLUSTER),

@@ -402,7 +402,7 @@ final class InboundUpload {
     }
 
     private static SnapshotRejectedException nodeDetached() {
-        return new SnapshotRejectedException(Refusal.NO_NODE, "the Raft node detached during the transfer");
+        return new SnapshotRejectedException(Refusal.NODE_DETACHED, "the snapshot was sent to its previous process");
     }
 
     private void fail(Throwable cause) {

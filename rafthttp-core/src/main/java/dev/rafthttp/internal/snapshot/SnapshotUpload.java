@@ -512,7 +512,7 @@ final class SnapshotUpload implements SnapshotTransfer {
                 phase = Phase.OFFER;
                 retry(RetryReason.UPLOAD_LOST, cause);
             }
-            case NOT_RUNNING, SENDER_NOT_FOUND, TOO_MANY_CONNECTIONS, POST_OUT_OF_MEMORY, SNAPSHOTS_TOO_MANY ->
+            case NOT_RUNNING, NO_NODE, SENDER_NOT_FOUND, TOO_MANY_CONNECTIONS, POST_OUT_OF_MEMORY, SNAPSHOTS_TOO_MANY ->
                 retry(RetryReason.BUSY, cause);
             default -> {
                 delivery.begun();

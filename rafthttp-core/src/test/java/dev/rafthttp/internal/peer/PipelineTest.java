@@ -19,11 +19,13 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.relay.RefusalResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -31,6 +33,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PipelineTest {
     private static final URI A = URI.create("http://a:2380");
@@ -72,7 +76,7 @@ class PipelineTest {
         }
 
         poster.outcome(2).delivered();
-        poster.outcome(0).failed(new IOException("connection reset"));
+        poster.outcome(0).delivered();
         poster.outcome(1).refused(new PeerUnreachableException("500"));
 
         assertThat(poster.posts().stream().map(post -> TestMessages.label(post.message())))
@@ -86,6 +90,23 @@ class PipelineTest {
                         "MsgHeartbeat 6"));
         assertThat(pipeline.status().queuedMessages()).isZero();
         assertThat(pipeline.status().queuedBytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldDiscardQueueWhenPeerIsUnavailable(boolean responds) {
+        for (int i = 0; i < IN_FLIGHT + 3; i++) {
+            offer(heartbeat(i));
+        }
+
+        if (responds) {
+            poster.outcome(0).refused(new PeerUnreachableException("503", new RefusalResponse(503, Map.of(), "")));
+        } else {
+            poster.outcome(0).failed(new IOException("connection reset"));
+        }
+
+        assertThat(poster.posts()).hasSize(IN_FLIGHT);
+        assertThat(pipeline.status().dropped()).containsEntry(DropReason.STREAM_LOST, 3L);
     }
 
     @Test

@@ -87,7 +87,7 @@ class StreamWriterPhaseTest {
     }
 
     @Test
-    void shouldKeepMessagesForTheNextStreamWhenTheStreamIsLost() {
+    void shouldDiscardQueueWithLostStreamAndKeepLaterMessages() {
         OutboundStream stream = bench.attach(sink.completeWhenTold());
         bench.offer(heartbeat(1));
         bench.offer(heartbeat(2));
@@ -98,8 +98,8 @@ class StreamWriterPhaseTest {
         assertThat(bench.writer.isUsable()).isTrue();
         bench.attach(newer);
 
-        assertWritten(newer, heartbeat(2), heartbeat(3));
-        assertThat(bench.drops).isEmpty();
+        assertWritten(newer, heartbeat(3));
+        assertThat(bench.drops).containsExactly(new Drop(heartbeat(2), DropReason.STREAM_LOST));
         assertThat(bench.events).containsExactly("attached", "detached: connection reset", "attached");
     }
 

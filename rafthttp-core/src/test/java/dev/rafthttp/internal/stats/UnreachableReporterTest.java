@@ -47,6 +47,17 @@ class UnreachableReporterTest {
     }
 
     @Test
+    void shouldReportLossThatFollowsPreviousReportWithinASecond() {
+        outage.lost();
+        fixture.scheduler.advance(Duration.ofMillis(500));
+        outage.lost();
+
+        fixture.scheduler.advance(Duration.ofSeconds(10));
+
+        assertReports(2);
+    }
+
+    @Test
     void shouldNotReportWhenNobodyNoticesAnything() {
         outage.lost();
 

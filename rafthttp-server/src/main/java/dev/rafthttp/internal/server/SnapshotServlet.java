@@ -154,7 +154,7 @@ final class SnapshotServlet extends HttpServlet {
             // The sender may have been removed, or have moved, while its data arrived.
             guard.checkSnapshot(snapshot.message(), sender, request);
             if (peer.receiveEpoch() != epoch) {
-                throw new RefusedException(Refusal.NO_NODE, "the Raft node detached during the transfer");
+                throw new RefusedException(Refusal.NODE_DETACHED, "the snapshot was sent to its previous process");
             }
             return staged.deliver(snapshot, false).whenComplete((done, failure) -> staged.discard());
         } catch (RefusedException | RuntimeException | Error e) {

@@ -66,7 +66,9 @@ final class UploadServlet extends HttpServlet {
             guard.checkCluster(request);
             Peer sender = guard.uploadSender(request);
             guard.checkConnectionLimit(sender, request);
-            ClusterGuard.checkReceiving(sender);
+            if (id.isEmpty()) {
+                ClusterGuard.checkReceiving(sender);
+            }
             if (!isCompressed(request)) {
                 ClusterGuard.checkNotEncoded(request);
             }

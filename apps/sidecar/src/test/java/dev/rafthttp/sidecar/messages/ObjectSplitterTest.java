@@ -94,7 +94,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
 
         large().split(entries);
 
-        assertThat(rejections).singleElement().asString().contains("20003 values", "2097152 bytes");
+        assertThat(rejections).singleElement().asString().contains("20002 values", "2097152 bytes");
     }
 
     @Test
