@@ -1,4 +1,4 @@
-"""What schemathesis cannot know of the node side from its document: how frames look, and that three responses never end."""
+"""What schemathesis cannot know of the node side from its document: how frames look, and that some responses never end."""
 
 import base64
 import io
@@ -10,7 +10,7 @@ import schemathesis
 import urllib3
 from hypothesis import strategies as st
 
-STREAMS = {"/v1/messages", "/v1/events", "/v1/tap"}
+STREAMS = {"/v1/messages", "/v1/messages/snapshots", "/v1/events", "/v1/tap"}
 
 # How long a response without an end is read.
 SHOWN_SECONDS = 0.1

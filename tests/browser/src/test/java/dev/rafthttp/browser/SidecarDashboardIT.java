@@ -158,7 +158,6 @@ class SidecarDashboardIT extends SidecarFixture {
         a();
         attachNodeOfA();
         b(Optional.empty());
-        lines(nodeB.resolve("/v1/messages"));
         open(1280, ColorScheme.LIGHT);
         assertThat(visible(HEADLINE)).hasText("The peer is connected");
         StringBuilder ofA = new StringBuilder(inGroup(31, 0xb, "MsgVote", 0));
@@ -220,7 +219,6 @@ class SidecarDashboardIT extends SidecarFixture {
         a();
         b(Optional.empty());
         awaitStreams();
-        read();
         limitSnapshots(100_000);
         for (int group = 1; group <= 12; group++) {
             postSnapshot(group, 1);
@@ -252,7 +250,6 @@ class SidecarDashboardIT extends SidecarFixture {
 
         assertThat(row).containsText(Pattern.compile("ends in .*Retries: .*The last: "));
         browser.screenshot("sidecar-1280-snapshot");
-        read();
         limitSnapshots(0);
         assertThat(row).containsText("20 MiB, finished");
     }

@@ -12,6 +12,7 @@ import dev.rafthttp.testkit.Command;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.Jvm;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,6 +42,7 @@ class PrometheusIT {
     private final URI nodeA = FreeUrls.next();
     private final URI nodeB = FreeUrls.next();
 
+    private final List<InputStream> readers = new ArrayList<>();
     private EtcdRelease release;
 
     @TempDir(factory = MemoryFolder.class)
@@ -52,6 +55,11 @@ class PrometheusIT {
         release = EtcdRelease.forTests();
     }
 
+    @AfterEach
+    void closeReaders() {
+        Closing.all(readers);
+    }
+
     private ChildProcess sidecar(String id, URI node) {
         List<String> options = List.of(
                 "sidecar",
@@ -62,6 +70,13 @@ class PrometheusIT {
                 "--listen-node=" + node,
                 "--state-dir=" + Folders.made(folder.resolve("sidecar-" + id)));
         return Jvm.rafthttp(options).start(folder.resolve("sidecar-" + id + ".log"));
+    }
+
+    private void attachNode(ChildProcess sidecar, URI api) throws IOException, InterruptedException {
+        sidecar.awaitHealthy(api);
+        readers.add(HttpClient.newHttpClient()
+                .send(HttpRequest.newBuilder(api.resolve("/v1/messages")).build(), BodyHandlers.ofInputStream())
+                .body());
     }
 
     /** Whether an alert fires for one member about another. */
@@ -102,6 +117,8 @@ class PrometheusIT {
         try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, folder.resolve("etcd"));
                 ChildProcess a = sidecar("a", nodeA);
                 ChildProcess b = sidecar("b", nodeB)) {
+            attachNode(a, nodeA);
+            attachNode(b, nodeB);
             URI relay = cluster.topology().relays().get(0).node();
             EtcdMember stopping = cluster.followers().get(0);
             String stoppingId = cluster.idOf(stopping);

@@ -46,10 +46,10 @@ final class SidecarLink implements Link {
         sender = new SidecarProcess(0, peers);
         receiver = new SidecarProcess(1, peers);
         try {
-            sender.awaitAttached();
-            receiver.awaitAttached();
+            receiver.awaitListening();
             // HTTP/1.0, so that the response is the bytes until its end, without chunks.
             response = request(receiver.node(), "GET /v1/messages HTTP/1.0\r\n\r\n");
+            sender.awaitAttached();
             post = request(
                     sender.node(),
                     String.join(

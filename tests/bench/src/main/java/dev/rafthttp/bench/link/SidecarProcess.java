@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** A {@code bin/rafthttp sidecar} of this checkout, and the URL of its HTTP API. */
@@ -70,20 +71,26 @@ public final class SidecarProcess implements AutoCloseable {
 
     /** Waits until both streams to its peer are open. */
     void awaitAttached() {
+        awaitStatus(
+                "streams", status -> ATTACHED_LANES.matcher(status).results().count() == LANES);
+    }
+
+    /** Waits until its API responds. */
+    void awaitListening() {
+        awaitStatus("API", status -> true);
+    }
+
+    private void awaitStatus(String what, Predicate<String> condition) {
         HttpClient http = HttpClient.newHttpClient();
         HttpRequest status = HttpRequest.newBuilder(node.resolve("/v1/status"))
                 .timeout(START_LIMIT)
                 .build();
-        await("streams of the sidecar at " + node)
+        await(what + " of the sidecar at " + node)
                 .atMost(START_LIMIT)
                 .failFast(process + " has ended", () -> !process.isAlive())
                 .ignoreExceptionsInstanceOf(IOException.class)
-                .until(() -> ATTACHED_LANES
-                                .matcher(http.send(status, BodyHandlers.ofString())
-                                        .body())
-                                .results()
-                                .count()
-                        == LANES);
+                .until(() -> condition.test(
+                        http.send(status, BodyHandlers.ofString()).body()));
     }
 
     @Override

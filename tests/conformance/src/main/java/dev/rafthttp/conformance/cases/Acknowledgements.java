@@ -175,7 +175,6 @@ final class Acknowledgements {
 
     private static void backpressured(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
         NodeRaft raft = (NodeRaft) subject.raft();
-        raft.pause();
         try (PushedFeed feed = open(subject)) {
             byte[][] frames = new byte[MANY][];
             long last = 0;
@@ -183,9 +182,13 @@ final class Acknowledgements {
                 last = subject.nextMark();
                 frames[i] = Checks.marked(subject, MESSAGE, last);
             }
-            feed.write(Frames.join(frames));
-            expectAlive(subject, feed, MANY - 1);
-            raft.resume();
+            raft.pause();
+            try {
+                feed.write(Frames.join(frames));
+                expectAlive(subject, feed, MANY - 1);
+            } finally {
+                raft.resume();
+            }
             expectCount(subject, feed, MANY);
             subject.takenBefore(last);
         }

@@ -8,6 +8,7 @@ import dev.rafthttp.conformance.wire.Response;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /** The node of a sidecar, simulated by the suite: it sees whole messages, at {@code GET /v1/messages}, and can send some. */
@@ -17,33 +18,37 @@ public final class NodeRaft implements Raft {
     private final int port;
     private final long other;
     private final Consumer<Taken> taken;
-    private Tail tail;
+    private final Tail tail;
+
+    /** Held while the node is paused. */
+    private final Semaphore reading = new Semaphore(1);
 
     NodeRaft(int port, long other, Consumer<Taken> taken) throws IOException, InterruptedException {
         this.port = port;
         this.other = other;
         this.taken = taken;
-        this.tail = newTail();
-        tail.awaitAttached(START);
-    }
-
-    private Tail newTail() {
-        return new Tail(
+        this.tail = new Tail(
                 port,
                 new Request("GET", "/v1/messages"),
                 body -> new FrameReader(body, StreamKind.MESSAGE, 0, 0),
-                message -> taken.accept(Taken.message(message)));
-    }
-
-    /** Takes no more messages, so that the implementation has to hold them back. */
-    public void pause() throws IOException {
-        tail.close();
-    }
-
-    /** Takes messages again. */
-    public void resume() throws IOException, InterruptedException {
-        tail = newTail();
+                this::receive);
         tail.awaitAttached(START);
+    }
+
+    private void receive(byte[] message) {
+        reading.acquireUninterruptibly();
+        reading.release();
+        taken.accept(Taken.message(message));
+    }
+
+    /** Stops reading, so that the implementation must apply backpressure. */
+    public void pause() {
+        reading.acquireUninterruptibly();
+    }
+
+    /** Continues reading. */
+    public void resume() {
+        reading.release();
     }
 
     /** Gives the implementation a message to send. */

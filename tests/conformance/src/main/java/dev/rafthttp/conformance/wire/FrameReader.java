@@ -18,6 +18,10 @@ public final class FrameReader {
     private static final long ENVELOPE =
             ByteBuffer.wrap("ENVELOPE".getBytes(StandardCharsets.US_ASCII)).getLong();
 
+    /** A sidecar puts these bytes and a size before a MsgSnap that has separate data. */
+    private static final long SEPARATE =
+            ByteBuffer.wrap("SEPARATE".getBytes(StandardCharsets.US_ASCII)).getLong();
+
     private final DataInputStream in;
     private final StreamKind kind;
     private final long from;
@@ -80,6 +84,10 @@ public final class FrameReader {
 
     private byte[] sized() throws IOException {
         long length = in.readLong();
+        if (length == SEPARATE) {
+            in.skipNBytes(Long.BYTES);
+            length = in.readLong();
+        }
         if (length == ENVELOPE) {
             in.skipNBytes(2 * Long.BYTES);
             length = in.readLong();

@@ -36,6 +36,8 @@ public final class HttpConnection implements AutoCloseable {
     public static HttpConnection to(int port) throws IOException {
         Socket socket = new Socket();
         try {
+            // A fixed size. Otherwise the kernel buffers megabytes for a reader that has stopped.
+            socket.setReceiveBufferSize(32 << 10);
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) PATIENCE.toMillis());
             return new HttpConnection(socket);
         } catch (IOException e) {

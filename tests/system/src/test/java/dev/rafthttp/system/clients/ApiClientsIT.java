@@ -73,7 +73,7 @@ class ApiClientsIT extends SidecarFixture {
         Message withContext = next(reader);
         assertThat(withContext.getTerm()).isEqualTo(8);
         assertThat(withContext.getContext().toByteArray()).containsExactly(0, 0xff);
-        Message snapshot = next(reader);
+        Message snapshot = nextWithData(reader);
         assertThat(snapshot.getType()).isEqualTo(MessageType.MsgSnap);
         assertThat(snapshot.getSnapshot().getMetadata().getIndex()).isEqualTo(9);
     }

@@ -106,7 +106,7 @@ class ExamplesIT extends SidecarFixture {
 
     @BeforeEach
     void startTheOther() {
-        b(Optional.empty());
+        bWithoutNode();
     }
 
     private ChildProcess start(String name, List<String> command) {

@@ -48,13 +48,13 @@ class HostNamesIT extends SidecarFixture {
         ChildProcess second = start("b", nodeB, dialect, a, b);
         first.awaitHealthy(nodeA);
         second.awaitHealthy(nodeB);
+        DataInputStream received = attach(nodeB);
         awaitStreams();
         // On a busy machine, b gives up a stream for which it waits longer than a second.
         postUntilReceived(frames(1, 1));
 
         assertThat(post(frames(2, 100)).statusCode()).isEqualTo(200);
 
-        DataInputStream received = read();
         Message message = next(received);
         while (message.equals(Sidecars.message(1))) {
             message = next(received);

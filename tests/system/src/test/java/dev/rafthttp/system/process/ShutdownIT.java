@@ -34,7 +34,7 @@ class ShutdownIT extends SidecarFixture {
                 .start(folder.resolve("log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeB);
-        node = read();
+        node = attach(nodeB);
         try (EventReader events = EventReader.open(http, nodeB, "")) {
             sidecar.process().toHandle().destroy();
             events.await("draining");
@@ -44,6 +44,7 @@ class ShutdownIT extends SidecarFixture {
     @Test
     void shouldCarryMessagesBothWaysUntilTheNodeDetaches() throws Exception {
         a();
+        attach(nodeA);
         startAndSignal(ENDLESS);
         awaitStreams(nodeA);
         awaitStreams(nodeB);

@@ -12,7 +12,6 @@ import dev.rafthttp.testkit.Jvm;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.net.ConnectException;
@@ -20,8 +19,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -48,6 +45,7 @@ class SmallHeapIT extends SidecarFixture {
 
     private final List<Socket> sockets = new ArrayList<>();
     private ChildProcess sidecar;
+    private DataInputStream node;
     private int heap;
     private int frameLimit;
     private int postLimit;
@@ -68,6 +66,7 @@ class SmallHeapIT extends SidecarFixture {
                 .start(folder.resolve("a.log"));
         running.add(sidecar);
         sidecar.awaitHealthy(nodeA);
+        node = attach(nodeA);
         Matcher limits = LIMITS.matcher(sidecar.output());
         assertThat(limits.find()).as(sidecar.output()).isTrue();
         heap = Integer.parseInt(limits.group(1));
@@ -149,16 +148,8 @@ class SmallHeapIT extends SidecarFixture {
             Socket post = send(peerA, "/raft", PEER_HEADERS, body.length, body, body.length);
             assertThat(outcome(post)).isEqualTo("204");
         });
-        assertThat(firstReceived()).isEqualTo(message);
+        assertThat(next(node)).isEqualTo(message);
         assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
-    }
-
-    private Message firstReceived() throws Exception {
-        InputStream body = http.send(
-                        HttpRequest.newBuilder(nodeA.resolve("/v1/messages")).build(), BodyHandlers.ofInputStream())
-                .body();
-        running.add(0, body);
-        return next(new DataInputStream(body));
     }
 
     @Test
