@@ -485,6 +485,8 @@ final class Simulation {
         if (link.peer.dialect() != Dialect.PUSH || receiver.received.maxBytes() < 1 << 20) {
             return;
         }
+        // The report of the last fault may be deferred by up to a second.
+        pass(World.SECONDS);
         int first = checker.nextNumber();
         long lostStreams = link.lostStreams;
         sender.unreachablePeers.clear();
