@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use http_body_util::{BodyExt, Full};
+use http_body_util::{BodyExt, Empty, Full};
 use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HOST};
@@ -20,12 +20,15 @@ use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use crate::outbox::CHUNK_BYTES;
-use crate::{Config, Error};
+use crate::config::Config;
+use crate::error::Error;
+
+/// The size of a write. Small messages are batched up to it.
+pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
-/// Linux would let a socket's buffer grow to megabytes. In it, no message can pass the flood of another peer.
-const RECEIVE_BUFFER_BYTES: usize = 128 << 10;
+/// Limits the buffers of the socket and of hyper, in which a heartbeat cannot overtake entries. Linux would allow megabytes.
+const BUFFER_BYTES: usize = 128 << 10;
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
 /// An error has one line, and the status of many peers a few hundred KiB.
 const MAX_TEXT_BYTES: usize = 16 << 20;
@@ -105,10 +108,14 @@ impl Api {
         }
         let request = request.body(body).map_err(io::Error::other)?;
         let stream = timeout(DIAL_TIMEOUT, self.dial()).await.map_err(io::Error::from)??;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(told)?;
+        let (mut sender, connection) = http1::Builder::new()
+            .max_buf_size(BUFFER_BYTES)
+            .handshake(TokioIo::new(stream))
+            .await
+            .map_err(with_causes)?;
         // How it ends is told to the request too.
         let connection = Connection(tokio::spawn(async move { drop(connection.await) }));
-        let response = sender.send_request(request).await.map_err(told)?;
+        let response = sender.send_request(request).await.map_err(with_causes)?;
         let status = response.status();
         let mut response =
             ResponseBody { body: response.into_body(), buffer: BytesMut::new(), _connection: connection };
@@ -122,6 +129,11 @@ impl Api {
         Err(Error::Refused { status: status.as_u16(), text })
     }
 
+    /// Opens a streaming response. Only its headers have a timeout.
+    pub async fn get(&self, path: &str) -> Result<ResponseBody, Error> {
+        timeout(ASK_TIMEOUT, self.request(Method::GET, path, &[], Empty::new())).await.map_err(io::Error::from)?
+    }
+
     /// Makes a short request, with or without JSON, and returns the text of the response.
     pub async fn ask(&self, method: Method, path: &str, json: &str) -> Result<Bytes, Error> {
         let headers = [(CONTENT_TYPE.as_str(), "application/json")];
@@ -132,6 +144,14 @@ impl Api {
     }
 }
 
+/// The path of a received snapshot's separate data.
+pub(crate) fn snapshot_path(group: u64, term: u64, index: u64) -> String {
+    match group {
+        0 => format!("/v1/snapshots/{term}-{index}"),
+        _ => format!("/v1/snapshots/{group}-{term}-{index}"),
+    }
+}
+
 async fn tcp(address: &str) -> io::Result<TcpStream> {
     let stream = TcpStream::connect(address).await?;
     // While nobody listens at a local port, the kernel may choose it as the source, and TCP connects it to itself.
@@ -139,7 +159,8 @@ async fn tcp(address: &str) -> io::Result<TcpStream> {
         return Err(io::ErrorKind::ConnectionRefused.into());
     }
     stream.set_nodelay(true)?;
-    SockRef::from(&stream).set_recv_buffer_size(RECEIVE_BUFFER_BYTES)?;
+    SockRef::from(&stream).set_recv_buffer_size(BUFFER_BYTES)?;
+    SockRef::from(&stream).set_send_buffer_size(BUFFER_BYTES)?;
     Ok(stream)
 }
 
@@ -162,7 +183,7 @@ impl ResponseBody {
     /// The next piece of the body, or none at its end.
     pub async fn piece(&mut self) -> Result<Option<Bytes>, Error> {
         while let Some(frame) = self.body.frame().await {
-            if let Ok(piece) = frame.map_err(told)?.into_data() {
+            if let Ok(piece) = frame.map_err(with_causes)?.into_data() {
                 return Ok(Some(piece));
             }
         }
@@ -174,7 +195,12 @@ impl ResponseBody {
         while self.buffer.len() < length {
             self.more().await?;
         }
-        Ok(self.buffer.split_to(length).freeze())
+        let bytes = self.buffer.split_to(length).freeze();
+        if length > 16 * BUFFER_BYTES {
+            // The remainder would keep the large allocation alive.
+            self.buffer = BytesMut::from(&self.buffer[..]);
+        }
+        Ok(bytes)
     }
 
     /// The next line, without its end.
@@ -195,7 +221,7 @@ impl ResponseBody {
         Ok(())
     }
 
-    async fn text(&mut self) -> Result<Bytes, Error> {
+    pub async fn text(&mut self) -> Result<Bytes, Error> {
         while let Some(piece) = self.piece().await? {
             self.buffer.extend_from_slice(&piece);
             if self.buffer.len() > MAX_TEXT_BYTES {
@@ -207,7 +233,7 @@ impl ResponseBody {
 }
 
 /// hyper's errors keep what has happened in their sources.
-fn told(error: hyper::Error) -> io::Error {
+fn with_causes(error: hyper::Error) -> io::Error {
     let mut text = error.to_string();
     let mut source = error.source();
     while let Some(error) = source {

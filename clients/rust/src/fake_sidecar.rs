@@ -1,37 +1,46 @@
 //! A sidecar that does what a test says. It is that of member 1 in cluster 2.
 
+use std::collections::{HashMap, VecDeque};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
+use std::time::Duration;
 
 use protobuf::Message as _;
 use raft::eraftpb::Message;
+
+pub(crate) const EVENTS: &str = "GET /v1/events";
+pub(crate) const MESSAGES: &str = "GET /v1/messages?snapshot-data=inline";
+pub(crate) const MESSAGES_WITH_SEPARATE_DATA: &str = "GET /v1/messages";
+pub(crate) const SNAPSHOTS: &str = "GET /v1/messages/snapshots";
+pub(crate) const POST: &str = "POST /v1/messages";
 
 pub(crate) struct FakeSidecar {
     pub url: String,
     /// What was posted or put: "message TO CONTEXT", "snapshot TO CONTEXT DATA", "peers JSON", and "deleted PATH".
     pub told: Receiver<String>,
-    /// What the node is sent, as text/event-stream and as frames. An empty text ends the response.
-    pub events: Sender<Vec<u8>>,
-    pub messages: Sender<Vec<u8>>,
     pub script: Arc<Script>,
 }
 
 pub(crate) struct Script {
     /// What each request has to bring.
     token: Option<&'static str>,
-    pub run: Mutex<&'static str>,
+    /// The statuses of the next responses to `PUT /v1/peers`. After them, it is 200.
+    pub peer_statuses: Mutex<VecDeque<&'static str>>,
+    /// Locked by a test to stop the reading of the long POST.
+    pub read_gate: Mutex<()>,
+    /// The response to the POST of a large snapshot.
+    pub counts: Mutex<&'static str>,
     /// The status and the header lines of the responses to a snapshot that is posted, and to one that is asked for.
     pub snapshot: Mutex<&'static str>,
-    /// The connection with the messages of the node.
-    pub post: Mutex<Option<Box<dyn Connection>>>,
+    /// The long requests of the latest session, by request line.
+    requests: Mutex<HashMap<String, Box<dyn Connection>>>,
+    request_opened: Condvar,
     tell: Sender<String>,
-    events: Mutex<Receiver<Vec<u8>>>,
-    messages: Mutex<Receiver<Vec<u8>>>,
 }
 
 pub(crate) trait Connection: Read + Write + Send {
@@ -77,17 +86,18 @@ impl FakeSidecar {
         token: Option<&'static str>,
         accept: impl Fn() -> Box<dyn Connection> + Send + 'static,
     ) -> FakeSidecar {
-        let ((tell, told), (events, sent_events), (messages, sent_messages)) = (channel(), channel(), channel());
+        let (tell, told) = channel();
         let script = Arc::new(Script {
             token,
-            run: Mutex::new("first"),
+            peer_statuses: Mutex::default(),
+            read_gate: Mutex::default(),
+            counts: Mutex::new(r#"{"accepted": 1, "dropped": 0}"#),
             snapshot: Mutex::new("202 Accepted"),
-            post: Mutex::new(None),
+            requests: Mutex::default(),
+            request_opened: Condvar::new(),
             tell,
-            events: Mutex::new(sent_events),
-            messages: Mutex::new(sent_messages),
         });
-        let fake = FakeSidecar { url, told, events, messages, script: script.clone() };
+        let fake = FakeSidecar { url, told, script: script.clone() };
         thread::spawn(move || {
             loop {
                 let (connection, script) = (accept(), script.clone());
@@ -97,15 +107,30 @@ impl FakeSidecar {
         fake
     }
 
-    /// Breaks the connection with the messages of the node.
-    pub fn break_post(&self) {
-        self.script.post.lock().unwrap().take().expect("a connection").cut();
+    /// Waits for a complete session.
+    pub fn await_session(&self) {
+        let (requests, timeout) = (self.script.requests.lock().unwrap(), Duration::from_secs(60));
+        let wait = self.script.request_opened.wait_timeout_while(requests, timeout, |all| !all.contains_key(POST));
+        assert!(!wait.unwrap().1.timed_out(), "no session");
     }
 
-    /// Ends the events, and begins them anew as those of another run.
-    pub fn restart(&self) {
-        *self.script.run.lock().unwrap() = "second";
-        self.events.send(Vec::new()).unwrap();
+    /// Writes to a response of the current session.
+    pub fn write(&self, request: &str, bytes: impl AsRef<[u8]>) {
+        self.await_session();
+        let mut connection = self.script.requests.lock().unwrap()[request].again();
+        connection.write_all(bytes.as_ref()).unwrap();
+    }
+
+    /// Runs an action that must end the session, and waits for the next session.
+    pub fn expect_reconnect(&self, request: &str, action: impl FnOnce(&mut dyn Connection)) {
+        self.await_session();
+        let mut old = std::mem::take(&mut *self.script.requests.lock().unwrap());
+        action(old.get_mut(request).unwrap().as_mut());
+        self.await_session();
+    }
+
+    pub fn cut(&self, request: &str) {
+        self.expect_reconnect(request, |connection| connection.cut());
     }
 }
 
@@ -122,22 +147,24 @@ impl Script {
         let mut body = Body { is_chunked: header("transfer-encoding: ").is_some(), length: 0 };
         body.length = header("content-length: ").map_or(0, |length| length.parse().unwrap());
         match first.trim_end_matches(" HTTP/1.1") {
-            "GET /v1/status" => respond(&mut request, "200 OK", br#"{"member": "1", "cluster": "2"}"#),
-            "GET /v1/events" => {
-                let run = *self.run.lock().unwrap();
-                let first = format!("id: {run}-0\nevent: run\ndata: {{\"run\": \"{run}\"}}\n\n");
-                respond(&mut request, "200 OK", first.as_bytes());
-                pass(&self.events, &mut request);
+            "GET /v1/status" => {
+                respond(&mut request, "200 OK", br#"{"member": "1", "cluster": "2", "peers": [{"id": "3"}]}"#)
             }
-            "GET /v1/messages" => {
-                respond(&mut request, "200 OK", b"");
-                pass(&self.messages, &mut request);
+            name @ (EVENTS | MESSAGES | MESSAGES_WITH_SEPARATE_DATA | SNAPSHOTS) => {
+                // Registered first: the response lets the client open the next request.
+                self.register(name, request.get_ref().again());
+                respond(&mut request, "200 OK", if name == EVENTS { b"event: run\ndata: {}\n\n" } else { b"" });
             }
-            "POST /v1/messages" => {
-                *self.post.lock().unwrap() = Some(request.get_ref().again());
+            POST if body.is_chunked => {
+                self.register(POST, request.get_ref().again());
                 while let Some(message) = body.message(&mut request) {
                     self.tell(format!("message {message}"));
+                    drop(self.read_gate.lock());
                 }
+            }
+            POST => {
+                self.tell(format!("large {}", body.message(&mut request).unwrap()));
+                respond(&mut request, "200 OK", self.counts.lock().unwrap().as_bytes());
             }
             "PUT /v1/snapshot-rate" => {
                 self.tell(format!("rate {}", String::from_utf8(body.rest(&mut request)).unwrap()));
@@ -156,8 +183,10 @@ impl Script {
             }
             "GET /v1/snapshots/7-1200" => respond(&mut request, *self.snapshot.lock().unwrap(), b"contents"),
             "PUT /v1/peers" => {
-                self.tell(format!("peers {}", String::from_utf8(body.rest(&mut request)).unwrap()));
-                respond(&mut request, "200 OK", b"");
+                let peers = String::from_utf8(body.rest(&mut request)).unwrap();
+                let status = self.peer_statuses.lock().unwrap().pop_front().unwrap_or("200 OK");
+                self.tell(format!("peers {peers}"));
+                respond(&mut request, status, b"");
             }
             // The client was closed when it had just connected.
             "" => {}
@@ -166,6 +195,11 @@ impl Script {
                 respond(&mut request, "204 No Content", b"");
             }
         }
+    }
+
+    fn register(&self, name: &str, connection: Box<dyn Connection>) {
+        self.requests.lock().unwrap().insert(name.into(), connection);
+        self.request_opened.notify_all();
     }
 
     fn tell(&self, text: String) {
@@ -186,12 +220,6 @@ fn respond(to: &mut BufReader<Box<dyn Connection>>, header: &str, body: &[u8]) {
     let response = [format!("HTTP/1.1 {header}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
     // The client may have gone.
     drop(to.get_mut().write_all(&response));
-}
-
-fn pass(texts: &Mutex<Receiver<Vec<u8>>>, to: &mut BufReader<Box<dyn Connection>>) {
-    for text in texts.lock().unwrap().iter().take_while(|text| !text.is_empty()) {
-        drop(to.get_mut().write_all(&text));
-    }
 }
 
 struct Body {

@@ -1,156 +1,184 @@
-//! What waits for the node's thread.
+//! Received messages and reports that wait for the node's thread.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::io;
 use std::mem;
+use std::pin::pin;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
 
-use raft::SnapshotStatus;
 use raft::eraftpb::{Message, MessageType};
+use slog::Logger;
 use tokio::sync::Notify;
 
-use crate::outbox::{Letter, MAX_BYTES, MAX_MESSAGES, MESSAGE_BYTES};
-use crate::{Address, Arrivals, Envelope, Stop};
+use crate::envelope::{Arrivals, Envelope};
+use crate::error::Stop;
+use crate::fair_queue::{MAX_MESSAGES, MESSAGE_OVERHEAD_BYTES};
+use crate::frame::LARGE_BYTES;
+use crate::throttled_log::ThrottledLog;
 
-/// Raft itself allows far fewer proposals that wait for a leader.
-const MAX_PROPOSALS: usize = 1024;
-
-/// How a snapshot was sent.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SnapshotMode {
-    AsMessage,
-    WithData,
-}
+const MAX_BYTES: usize = 64 << 20;
+const MAX_PROPOSAL_BYTES: usize = 32 << 20;
+/// After a longer suspension of the process, received messages are stale: a forwarded proposal could overwrite newer writes.
+/// etcd's read deadline of 5 s has the same effect.
+const MAX_SUSPENSION: Duration = Duration::from_secs(4);
 
 pub(crate) struct Inbox {
-    waiting: Mutex<Waiting>,
-    /// Told when messages were taken.
+    state: Mutex<State>,
     space_available: Notify,
     wake: Box<dyn Fn() + Send + Sync>,
-    pub dropped: AtomicU64,
+    proposal_log: ThrottledLog,
 }
 
 #[derive(Default)]
-struct Waiting {
-    /// Whether the node was woken for what waits here.
+struct State {
+    /// Whether the node was woken since it last took the arrivals.
     is_woken: bool,
-    arrived: Arrivals,
+    arrivals: Arrivals,
+    /// The size of the messages, except for a large snapshot.
     bytes: usize,
-    proposals: VecDeque<Message>,
-    /// Raft sends a replica one snapshot at a time, and no entries until it is told how that has ended.
-    in_flight: BTreeMap<Address, SnapshotMode>,
+    has_large_snapshot: bool,
+    proposals: Vec<Message>,
+    proposal_bytes: usize,
+    /// When the session last noted that the process runs.
+    last_tick: Option<Instant>,
     stop: Option<Stop>,
 }
 
-impl Inbox {
-    pub fn new(wake: Box<dyn Fn() + Send + Sync>) -> Inbox {
-        Inbox { waiting: Mutex::default(), space_available: Notify::new(), wake, dropped: AtomicU64::new(0) }
+impl State {
+    fn check_suspension(&self) -> io::Result<()> {
+        match self.last_tick.map(|tick| tick.elapsed()) {
+            Some(gap) if gap >= MAX_SUSPENSION => {
+                Err(io::Error::other(format!("the process was suspended for {gap:.1?}")))
+            }
+            _ => Ok(()),
+        }
     }
 
-    fn change<T>(&self, change: impl FnOnce(&mut Waiting) -> T) -> T {
-        let mut waiting = self.waiting.lock().unwrap();
-        let result = change(&mut waiting);
-        let was_woken = mem::replace(&mut waiting.is_woken, true);
-        drop(waiting);
+    fn discard_messages(&mut self) {
+        (self.arrivals.messages, self.bytes, self.has_large_snapshot) = (Vec::new(), 0, false);
+        (self.proposals, self.proposal_bytes) = (Vec::new(), 0);
+    }
+
+    /// Counts a message if it fits. Any size fits in an empty inbox.
+    fn reserve(&mut self, envelope: &Envelope, bytes: usize) -> bool {
+        if bytes > LARGE_BYTES && envelope.message.get_msg_type() == MessageType::MsgSnapshot {
+            return !mem::replace(&mut self.has_large_snapshot, true);
+        }
+        // A round of heartbeats of all groups must fit, so only bytes limit those.
+        let fits_count = envelope.group != 0 || self.arrivals.messages.len() < MAX_MESSAGES;
+        let fits = self.bytes == 0 || fits_count && self.bytes + bytes <= MAX_BYTES;
+        if fits {
+            self.bytes += bytes + MESSAGE_OVERHEAD_BYTES;
+        }
+        fits
+    }
+}
+
+impl Inbox {
+    pub fn new(wake: Box<dyn Fn() + Send + Sync>, log: &Logger) -> Inbox {
+        Inbox { state: Mutex::default(), space_available: Notify::new(), wake, proposal_log: ThrottledLog::new(log) }
+    }
+
+    /// Changes the state, and wakes the node outside the lock.
+    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let mut state = self.state.lock().unwrap();
+        let result = change(&mut state);
+        let was_woken = mem::replace(&mut state.is_woken, true);
+        drop(state);
         if !was_woken {
             (self.wake)();
         }
         result
     }
 
-    /// Waits for capacity. A large message is accepted if no other waits. Proposals do not hold up the others: one too many is dropped.
-    pub async fn arrive(&self, envelope: Envelope, bytes: usize) {
+    /// Notes that the process runs. After a suspension it fails until the session has ended.
+    pub fn tick(&self) -> io::Result<()> {
+        let mut state = self.state.lock().unwrap();
+        let now = Instant::now();
+        state.check_suspension()?;
+        state.last_tick = Some(now);
+        Ok(())
+    }
+
+    pub fn end_session(&self) {
+        let mut state = self.state.lock().unwrap();
+        state.discard_messages();
+        state.last_tick = None;
+    }
+
+    /// Adds a message, and applies backpressure while the inbox is full. Proposals are dropped instead.
+    pub async fn push(&self, envelope: Envelope, bytes: usize) {
         if envelope.group == 0 && envelope.message.get_msg_type() == MessageType::MsgPropose {
-            return self.change(|waiting| {
-                if waiting.proposals.len() < MAX_PROPOSALS {
-                    waiting.proposals.push_back(envelope.message);
-                }
+            return self.push_proposal(envelope.message, bytes);
+        }
+        let mut pending = Some(envelope);
+        loop {
+            let space_available = pin!(self.space_available.notified());
+            self.change(|state| {
+                let admitted = pending.take_if(|envelope| state.reserve(envelope, bytes));
+                state.arrivals.messages.extend(admitted);
             });
-        }
-        // A round of heartbeats of all groups must fit, so their number is bounded only by what they weigh.
-        let (bytes, most) =
-            if envelope.group == 0 { (bytes, MAX_MESSAGES) } else { (bytes + MESSAGE_BYTES, usize::MAX) };
-        while !self.has_capacity(bytes, most) {
-            self.space_available.notified().await;
-        }
-        self.change(|waiting| {
-            waiting.bytes += bytes;
-            waiting.arrived.messages.push(envelope);
-        });
-    }
-
-    fn has_capacity(&self, bytes: usize, most: usize) -> bool {
-        let waiting = self.waiting.lock().unwrap();
-        let messages = waiting.arrived.messages.len();
-        messages == 0 || messages < most && waiting.bytes + bytes <= MAX_BYTES
-    }
-
-    pub fn unreachable(&self, peer: u64) {
-        self.change(|waiting| waiting.arrived.unreachable.insert(peer));
-    }
-
-    pub fn group_dropped(&self, member: u64, group: u64) {
-        self.change(|waiting| waiting.arrived.dropped.insert((member, group)));
-    }
-
-    pub fn snapshot_began(&self, to: Address, mode: SnapshotMode) {
-        self.waiting.lock().unwrap().in_flight.insert(to, mode);
-    }
-
-    /// Does nothing if the end has been reported.
-    pub fn snapshot_ended(&self, to: Address, status: SnapshotStatus) {
-        self.change(|waiting| {
-            if waiting.in_flight.remove(&to).is_some() {
-                waiting.arrived.snapshots.push((to, status));
+            if pending.is_none() {
+                return;
             }
-        });
-    }
-
-    /// Ends all snapshots of which nothing more will be heard.
-    pub fn snapshots_lost(&self, modes: &[SnapshotMode]) {
-        self.change(|waiting| {
-            let Waiting { in_flight, arrived, .. } = waiting;
-            in_flight.retain(|&to, mode| {
-                let is_lost = modes.contains(mode);
-                if is_lost {
-                    arrived.snapshots.push((to, SnapshotStatus::Failure));
-                }
-                !is_lost
-            });
-        });
-    }
-
-    /// Lets Raft know of a message that is not sent. An outage concerns all groups.
-    pub fn lost(&self, letter: &Letter, is_outage: bool) {
-        self.dropped.fetch_add(1, Ordering::Relaxed);
-        if letter.is_snapshot {
-            self.snapshot_ended(letter.to, SnapshotStatus::Failure);
-        } else if is_outage || letter.to.group == 0 {
-            self.unreachable(letter.to.member);
-        } else {
-            self.group_dropped(letter.to.member, letter.to.group);
+            space_available.await;
         }
     }
 
-    /// The first reason counts.
-    pub fn stop(&self, reason: Stop) {
-        self.change(|waiting| {
-            waiting.stop.get_or_insert(reason);
+    fn push_proposal(&self, proposal: Message, bytes: usize) {
+        let from = proposal.from;
+        let is_queued = self.change(|state| {
+            let fits = state.proposals.is_empty()
+                || state.proposals.len() < MAX_MESSAGES && state.proposal_bytes + bytes <= MAX_PROPOSAL_BYTES;
+            if fits {
+                state.proposal_bytes += bytes;
+                state.proposals.push(proposal);
+            }
+            fits
         });
+        if !is_queued {
+            self.proposal_log.warn(format_args!(
+                "dropped a proposal from member {from:x}: the proposal queue is full ({MAX_MESSAGES} messages or {} MiB)",
+                MAX_PROPOSAL_BYTES >> 20
+            ));
+        }
+    }
+
+    /// Adds reports for Raft.
+    pub fn report(&self, report: impl FnOnce(&mut Arrivals)) {
+        self.change(|state| report(&mut state.arrivals));
+    }
+
+    pub fn stop(&self, reason: Stop) {
+        self.change(|state| state.stop = Some(reason));
     }
 
     pub fn take(&self) -> Result<Arrivals, Stop> {
-        let mut waiting = self.waiting.lock().unwrap();
-        waiting.is_woken = false;
-        if let Some(reason) = &waiting.stop {
+        let mut state = self.state.lock().unwrap();
+        state.is_woken = false;
+        if let Some(reason) = &state.stop {
             return Err(reason.clone());
         }
-        waiting.bytes = 0;
-        self.space_available.notify_one();
-        Ok(mem::take(&mut waiting.arrived))
+        // After a suspension, this thread may run before the session's.
+        if state.check_suspension().is_err() {
+            state.discard_messages();
+        }
+        (state.bytes, state.has_large_snapshot) = (0, false);
+        self.space_available.notify_waiters();
+        Ok(mem::take(&mut state.arrivals))
     }
 
-    pub fn take_proposals(&self) -> VecDeque<Message> {
-        mem::take(&mut self.waiting.lock().unwrap().proposals)
+    pub fn take_proposals(&self) -> Vec<Message> {
+        let mut state = self.state.lock().unwrap();
+        if state.check_suspension().is_err() {
+            state.discard_messages();
+        }
+        state.proposal_bytes = 0;
+        mem::take(&mut state.proposals)
+    }
+
+    #[cfg(test)]
+    pub fn simulate_suspension(&self) {
+        self.state.lock().unwrap().last_tick = Some(Instant::now() - MAX_SUSPENSION);
     }
 }

@@ -1,6 +1,5 @@
-//! Snapshot data that is too large for a message.
+//! Separate snapshot data, for a state that does not fit in the node's memory.
 
-use std::collections::BTreeMap;
 use std::error::Error as AnyError;
 use std::future::Future;
 use std::io::{self, Read};
@@ -14,16 +13,17 @@ use bytes::{Buf, Bytes};
 use http_body_util::Empty;
 use hyper::Method;
 use hyper::body::{Body, Frame};
-use protobuf::Message as _;
-use raft::SnapshotStatus;
-use raft::eraftpb::Message;
-use serde_json::{Value, json};
+use raft::eraftpb::{Message, MessageType};
+use serde_json::json;
 use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::time::timeout;
 
-use crate::inbox::SnapshotMode;
-use crate::links::Links;
-use crate::outbox::{CHUNK_BYTES, Letter};
-use crate::{Client, Envelope, Error};
+use crate::api::{CHUNK_BYTES, snapshot_path};
+use crate::client::Client;
+use crate::envelope::{Address, Envelope};
+use crate::error::Error;
+use crate::frame;
+use crate::session::Shared;
 
 const SNAPSHOTS: &str = "/v1/snapshots";
 /// Enough that neither side waits for the other's thread.
@@ -32,87 +32,43 @@ const CHUNKS: usize = 4;
 const MAX_UPLOADS_TO_MEMBER: usize = 8;
 /// The sidecar's `Retry-After`.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
+/// A session with a running sidecar starts much sooner.
+const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Pieces on their way between two threads. An empty one is the end. Without it, the other side has failed.
 type Chunk = io::Result<Bytes>;
 
-/// How far a snapshot with data has come.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct SnapshotProgress {
-    /// Whether this member sends it.
-    pub outbound: bool,
-    /// The other end.
-    pub peer: u64,
-    /// The group, or 0 for none.
-    pub group: u64,
-    /// `PEER-TERM-INDEX`, or `PEER-GROUP-TERM-INDEX`.
-    pub id: String,
-    /// `queued`, `resuming`, `transferring` or `completing`; at the end of an outbound one, `finished` or `failed`.
-    pub state: String,
-    /// How many bytes the receiver has.
-    pub bytes: u64,
-    /// The size, if it is known.
-    pub total_bytes: Option<u64>,
-    /// The rate of the last seconds.
-    pub bytes_per_second: u64,
-    /// The estimated time until the end.
-    pub remaining: Option<Duration>,
-    /// How often the transfer was interrupted and went on, by reason.
-    pub retries: BTreeMap<String, u64>,
-    /// Why it has failed, or else the cause of the last retry.
-    pub error: Option<String>,
-}
-
-impl SnapshotProgress {
-    pub(crate) fn of(outbound: bool, peer: u64, group: u64, data: &Value) -> SnapshotProgress {
-        let text = |name: &str| data[name].as_str().map(String::from);
-        let retries = data["retries"].as_object().into_iter().flatten();
-        SnapshotProgress {
-            outbound,
-            peer,
-            group,
-            id: text("id").unwrap_or_default(),
-            state: text("phase").or_else(|| text("state")).unwrap_or_default(),
-            bytes: data["bytes"].as_u64().unwrap_or_default(),
-            total_bytes: data["totalBytes"].as_u64(),
-            bytes_per_second: data["bytesPerSecond"].as_u64().unwrap_or_default(),
-            remaining: data["remainingSeconds"].as_f64().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()),
-            retries: retries.map(|(reason, count)| (reason.clone(), count.as_u64().unwrap_or_default())).collect(),
-            error: text("error").or_else(|| text("lastError")),
-        }
-    }
-}
-
 impl Client {
-    /// Sends a MsgSnapshot with data that is too large for a message.
+    /// Sends a MsgSnapshot with separate data, which need not fit in memory.
     ///
     /// It returns when the sidecar has read the whole snapshot data. Whatever happens, the
     /// node gets exactly one report of how the snapshot has ended. Do not call it on the node's thread, nor on one that runs
     /// asynchronous tasks.
     pub fn send_snapshot(&self, message: &Message, data: impl Read) -> Result<(), Error> {
-        self.send_in_turn(Letter::to(0, 0, message), message, |frame| self.post(SNAPSHOTS.into(), frame, data))
+        self.send_in_turn(Address::new(0, 0, message.to), message, |frame| self.post(SNAPSHOTS.into(), frame, data))
     }
 
     /// As [`send_snapshot`](Client::send_snapshot), in a group.
     ///
     /// Any number of threads may call it: eight snapshots to a member are posted at a time, and the other calls wait in their order.
     pub fn send_group_snapshot(&self, snapshot: &Envelope, data: impl Read) -> Result<(), Error> {
-        let letter = Letter::to(snapshot.member, snapshot.group, &snapshot.message);
-        self.send_in_turn(letter, &snapshot.message, |frame| self.post(SNAPSHOTS.into(), frame, data))
+        let to = Address::new(snapshot.member, snapshot.group, snapshot.message.to);
+        self.send_in_turn(to, &snapshot.message, |frame| self.post(SNAPSHOTS.into(), frame, data))
     }
 
     /// As [`send_snapshot`](Client::send_snapshot), with data that the sidecar reads from a file in its `--snapshot-source-dir`.
     ///
     /// The name has no folder. It returns when the sidecar has opened the file, which may then be deleted, but not changed.
     pub fn send_snapshot_file(&self, message: &Message, name: &str) -> Result<(), Error> {
-        self.send_in_turn(Letter::to(0, 0, message), message, |frame| self.post(file_path(name), frame, io::empty()))
+        self.send_in_turn(Address::new(0, 0, message.to), message, |frame| {
+            self.post(file_path(name), frame, io::empty())
+        })
     }
 
     /// As [`send_snapshot_file`](Client::send_snapshot_file), in a group. It waits while the sidecar has too many such files open.
     pub fn send_group_snapshot_file(&self, snapshot: &Envelope, name: &str) -> Result<(), Error> {
-        let letter = Letter::to(snapshot.member, snapshot.group, &snapshot.message);
-        self.send_in_turn(letter, &snapshot.message, |frame| {
+        let to = Address::new(snapshot.member, snapshot.group, snapshot.message.to);
+        self.send_in_turn(to, &snapshot.message, |frame| {
             loop {
                 match self.post(file_path(name), frame.clone(), io::empty()) {
                     Err(Error::Refused { status: 503, .. }) => thread::sleep(BUSY_PAUSE),
@@ -127,31 +83,37 @@ impl Client {
     /// The limit is 32 KiB or more, or 0 for none. Do not call it on a thread that runs asynchronous tasks.
     pub fn set_snapshot_rate(&self, bytes_per_second: u64) -> Result<(), Error> {
         let json = json!({ "bytesPerSecond": bytes_per_second }).to_string();
-        wait(self.spawn(|links| async move { links.api.ask(Method::PUT, "/v1/snapshot-rate", &json).await.map(drop) }))
+        wait(
+            self.spawn(|shared| async move { shared.api.ask(Method::PUT, "/v1/snapshot-rate", &json).await.map(drop) }),
+        )
     }
 
     fn send_in_turn(
         &self,
-        mut letter: Letter,
+        to: Address,
         message: &Message,
         post: impl FnOnce(Bytes) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        if !letter.is_snapshot {
-            return Err(io::Error::other("the message is no MsgSnapshot").into());
+        if message.get_msg_type() != MessageType::MsgSnapshot {
+            let kind = message.get_msg_type();
+            return Err(io::Error::other(format!("cannot send {kind:?} as a snapshot")).into());
         }
         let new_turns = || Arc::new(Semaphore::new(MAX_UPLOADS_TO_MEMBER));
-        let turns = self.links.uploads.lock().unwrap().entry(letter.to.member).or_insert_with(new_turns).clone();
-        let turn = wait(self.spawn(|_| async move { Ok(turns.acquire_owned().await.map_err(io::Error::other)?) }));
-        self.links.inbox.snapshot_began(letter.to, SnapshotMode::WithData);
-        let response = turn.and_then(|_turn| {
-            letter.message = message.write_to_bytes().map_err(io::Error::other)?;
-            let mut frame = Vec::new();
-            letter.put(&mut frame);
-            post(frame.into())
-        });
-        // If the peer has not taken it, that is an event too.
+        let turns = self.uploads.lock().unwrap().entry(to.member).or_insert_with(new_turns).clone();
+        let _turn = wait(self.spawn(|shared| async move {
+            let turn = turns.acquire_owned().await.map_err(io::Error::other)?;
+            // After a timeout, track_snapshot fails.
+            drop(
+                timeout(SESSION_TIMEOUT, shared.is_connected.subscribe().wait_for(|&is_connected| is_connected)).await,
+            );
+            Ok(turn)
+        }));
+        let outbox = &self.shared.outbox;
+        let session = outbox.track_snapshot(to).ok_or_else(|| io::Error::other("not connected to the sidecar"))?;
+        let response = frame::encode(to, message).map_err(Error::from).and_then(post);
+        // After 202 or 502, the sidecar emits the result as an event.
         if !matches!(response, Ok(()) | Err(Error::Refused { status: 502, .. })) {
-            self.links.inbox.snapshot_ended(letter.to, SnapshotStatus::Failure);
+            outbox.fail_snapshot(session, to);
         }
         response
     }
@@ -159,7 +121,7 @@ impl Client {
     fn post(&self, path: String, frame: Bytes, mut data: impl Read) -> Result<(), Error> {
         let (chunks, body) = mpsc::channel(CHUNKS);
         let response = self
-            .spawn(|links| async move { links.api.request(Method::POST, &path, &[], Posted(body)).await.map(drop) });
+            .spawn(|shared| async move { shared.api.request(Method::POST, &path, &[], Posted(body)).await.map(drop) });
         let written = write(frame, &mut data, &chunks);
         drop(chunks);
         let response = wait(response);
@@ -169,7 +131,7 @@ impl Client {
 
     /// Gives `take` the snapshot data that came with a MsgSnapshot, and then deletes it from the sidecar.
     ///
-    /// Call it once for each MsgSnapshot that came with snapshot data. `term` and `index` are those of the snapshot's metadata. If
+    /// Call it once for each [`SeparateSnapshot`](crate::SeparateSnapshot). `term` and `index` are those of the snapshot's metadata. If
     /// `take` fails, the snapshot data stays, and can be received again. Do not call it on a thread that runs asynchronous tasks.
     pub fn receive_snapshot<T>(
         &self,
@@ -188,15 +150,12 @@ impl Client {
         index: u64,
         take: impl FnOnce(&mut dyn Read) -> io::Result<T>,
     ) -> Result<T, Error> {
-        let path = match group {
-            0 => format!("{SNAPSHOTS}/{term}-{index}"),
-            _ => format!("{SNAPSHOTS}/{group}-{term}-{index}"),
-        };
+        let path = snapshot_path(group, term, index);
         let (chunks, received) = mpsc::channel(CHUNKS);
         let (begun, getting) = oneshot::channel();
         let from = path.clone();
-        drop(self.spawn(|links| async move {
-            let response = links.api.request(Method::GET, &from, &[], Empty::new()).await;
+        drop(self.spawn(|shared| async move {
+            let response = shared.api.request(Method::GET, &from, &[], Empty::new()).await;
             let mut response = match response {
                 Ok(response) => response,
                 Err(reason) => return begun.send(Err(reason)).map_err(drop),
@@ -213,17 +172,17 @@ impl Client {
         }));
         wait(getting)?;
         let taken = take(&mut Received { chunks: received, rest: Bytes::new(), is_whole: false })?;
-        wait(self.spawn(|links| async move { links.api.ask(Method::DELETE, &path, "").await }))?;
+        wait(self.spawn(|shared| async move { shared.api.ask(Method::DELETE, &path, "").await }))?;
         Ok(taken)
     }
 
     /// Runs a task on the client's thread. There is no response if the client is closed.
-    fn spawn<T: Send + 'static, F>(&self, task: impl FnOnce(Arc<Links>) -> F) -> oneshot::Receiver<T>
+    fn spawn<T: Send + 'static, F>(&self, task: impl FnOnce(Arc<Shared>) -> F) -> oneshot::Receiver<T>
     where
         F: Future<Output = T> + Send + 'static,
     {
         let (sender, receiver) = oneshot::channel();
-        let task = task(self.links.clone());
+        let task = task(self.shared.clone());
         self.runtime.spawn(async move { drop(sender.send(task.await)) });
         receiver
     }

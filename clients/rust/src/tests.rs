@@ -9,10 +9,10 @@ use raft::storage::MemStorage;
 use raft::{RawNode, SnapshotStatus};
 use slog::{Drain, Logger, Never, OwnedKVList, Record};
 
-use crate::fake_sidecar::FakeSidecar;
+use crate::fake_sidecar::{EVENTS, FakeSidecar, MESSAGES, MESSAGES_WITH_SEPARATE_DATA, POST, SNAPSHOTS};
 use crate::{Client, Config, Envelope, Error, Stop};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const FINISHED: &str = "id: 1\nevent: snapshot-status\ndata: {\"peer\": \"3\", \"status\": \"finish\"}\n\n";
 
 /// A client whose inbox a test reads without any Raft.
@@ -36,7 +36,7 @@ impl Tested {
 
     /// Waits for a message or report. Peers can be unreachable at any time, and are passed over.
     fn expect(&mut self, wanted: &str) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             while !self.reports.is_empty() {
                 let report = self.reports.remove(0);
@@ -47,7 +47,7 @@ impl Tested {
             }
             let left = deadline.saturating_duration_since(Instant::now());
             self.woken.recv_timeout(left).unwrap_or_else(|_| panic!("no {wanted}"));
-            let arrived = self.client.links.inbox.take().unwrap();
+            let arrived = self.client.shared.inbox.take().unwrap();
             self.reports.extend(arrived.unreachable.iter().map(|peer| format!("unreachable {peer}")));
             self.reports
                 .extend(arrived.snapshots.iter().map(|(to, status)| format!("snapshot {} {status:?}", to.member)));
@@ -58,7 +58,7 @@ impl Tested {
 
     /// The client may not be connected yet, and drops messages then.
     fn send_until_taken<'a>(&self, fake: impl Into<Option<&'a FakeSidecar>>, message: &Message) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let before = self.client.dropped();
             self.client.send(vec![message.clone()]);
@@ -103,7 +103,7 @@ fn frame(message: &Message) -> Vec<u8> {
 }
 
 fn expect(fake: &FakeSidecar, wanted: &str) {
-    let told = fake.told.recv_timeout(PATIENCE).unwrap_or_else(|_| panic!("no {wanted}"));
+    let told = fake.told.recv_timeout(TIMEOUT).unwrap_or_else(|_| panic!("no {wanted}"));
     assert!(told == wanted, "{told}, expected {wanted}");
 }
 
@@ -117,7 +117,7 @@ fn messages_keep_their_order_in_both_directions() {
     for text in ["second", &large, ""] {
         expect(&fake, &format!("message 3 {text}"));
     }
-    fake.messages.send([frame(&heartbeat(1, "one")), frame(&heartbeat(1, &large))].concat()).unwrap();
+    fake.write(MESSAGES, [frame(&heartbeat(1, "one")), frame(&heartbeat(1, &large))].concat());
     tested.expect("one");
     tested.expect(&large);
 }
@@ -127,13 +127,11 @@ fn groups_arrive_with_their_member_and_are_told_of_their_drops() {
     let fake = FakeSidecar::start();
     let tested = Tested::start(&fake);
     let message = message(MessageType::MsgPropose, 1, "in a group");
-    fake.messages
-        .send([b"ENVELOPE", &7u64.to_be_bytes()[..], &11u64.to_be_bytes(), &frame(&message)].concat())
-        .unwrap();
-    fake.events.send("event: groups-dropped\ndata: {\"peer\": \"b\", \"groups\": [\"8\"]}\n\n".into()).unwrap();
+    fake.write(MESSAGES, [b"ENVELOPE", &7u64.to_be_bytes()[..], &11u64.to_be_bytes(), &frame(&message)].concat());
+    fake.write(EVENTS, "event: groups-dropped\ndata: {\"peer\": \"b\", \"groups\": [\"8\"]}\n\n");
     let (mut messages, mut dropped) = (Vec::new(), Vec::new());
     while messages.is_empty() || dropped.is_empty() {
-        tested.woken.recv_timeout(PATIENCE).expect("a message and a drop");
+        tested.woken.recv_timeout(TIMEOUT).expect("a message and a drop");
         let arrivals = tested.client.take_arrivals().unwrap();
         messages.extend(arrivals.messages);
         dropped.extend(arrivals.dropped);
@@ -154,13 +152,13 @@ fn messages_pass_proposals_that_wait_for_a_leader() {
     let mut beat = heartbeat(1, "");
     beat.term = 1;
 
-    fake.messages.send(frame(&proposal)).unwrap();
-    tested.woken.recv_timeout(PATIENCE).unwrap();
+    fake.write(MESSAGES, frame(&proposal));
+    tested.woken.recv_timeout(TIMEOUT).unwrap();
     tested.client.deliver(&mut node).unwrap();
     assert!(!node.has_ready(), "{:?}", node.ready());
 
-    fake.messages.send(frame(&beat)).unwrap();
-    tested.woken.recv_timeout(PATIENCE).unwrap();
+    fake.write(MESSAGES, frame(&beat));
+    tested.woken.recv_timeout(TIMEOUT).unwrap();
     tested.client.deliver(&mut node).unwrap();
     let sent: Vec<_> = node.ready().take_persisted_messages().iter().map(Message::get_msg_type).collect();
     assert_eq!(sent, [MessageType::MsgHeartbeatResponse, MessageType::MsgPropose]);
@@ -171,8 +169,8 @@ fn peers_are_unreachable_when_their_messages_were_in_a_broken_connection() {
     let fake = FakeSidecar::start();
     let mut tested = Tested::start(&fake);
     tested.send_until_taken(&fake, &heartbeat(3, "taken"));
-    tested.client.links.inbox.take().unwrap();
-    fake.break_post();
+    tested.client.shared.inbox.take().unwrap();
+    fake.cut(POST);
     tested.expect("unreachable 3");
     tested.send_until_taken(&fake, &heartbeat(3, "again"));
 }
@@ -193,11 +191,11 @@ fn end_snapshot(end: impl FnOnce(&FakeSidecar, &Tested), status: SnapshotStatus)
     end(&fake, &tested);
     tested.expect(&format!("snapshot 3 {status:?}"));
     // A second report would come before that of the next snapshot.
-    fake.events.send(FINISHED.into()).unwrap();
+    fake.write(EVENTS, FINISHED);
     while fake.told.try_recv().is_ok() {}
     tested.send_until_taken(&fake, &heartbeat(2, "connected again"));
     tested.client.send(vec![message(MessageType::MsgSnapshot, 5, "next")]);
-    fake.events.send(FINISHED.replace('3', "5").into()).unwrap();
+    fake.write(EVENTS, FINISHED.replace('3', "5"));
     tested.expect("snapshot 5 Finish");
 }
 
@@ -207,14 +205,14 @@ fn a_snapshot_as_a_message_ends_once() {
     end_snapshot(
         |fake, tested| {
             tested.send_until_taken(fake, &snapshot);
-            fake.events.send(FINISHED.into()).unwrap();
+            fake.write(EVENTS, FINISHED);
         },
         SnapshotStatus::Finish,
     );
     end_snapshot(
         |fake, tested| {
             tested.send_until_taken(fake, &snapshot);
-            fake.break_post();
+            fake.cut(POST);
         },
         SnapshotStatus::Failure,
     );
@@ -227,7 +225,7 @@ fn a_snapshot_with_data_ends_once() {
         |fake, tested| {
             tested.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
             expect(fake, "snapshot 3 snapshot contents");
-            fake.events.send(FINISHED.into()).unwrap();
+            fake.write(EVENTS, FINISHED);
         },
         SnapshotStatus::Finish,
     );
@@ -242,7 +240,7 @@ fn a_snapshot_with_data_ends_once() {
     end_snapshot(
         |fake, tested| {
             tested.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
-            fake.restart();
+            fake.cut(EVENTS);
         },
         SnapshotStatus::Failure,
     );
@@ -261,7 +259,7 @@ fn a_snapshot_from_a_file_ends_once() {
         |fake, tested| {
             tested.client.send_snapshot_file(&message(MessageType::MsgSnapshot, 3, "snapshot"), "a&b").unwrap();
             expect(fake, "file 3 snapshot and 0 bytes");
-            fake.events.send(FINISHED.into()).unwrap();
+            fake.write(EVENTS, FINISHED);
         },
         SnapshotStatus::Finish,
     );
@@ -276,8 +274,8 @@ fn the_rate_of_snapshots_is_set_and_their_progress_is_told() {
     tested.client.set_snapshot_rate(65536).unwrap();
     expect(&fake, r#"rate {"bytesPerSecond":65536}"#);
     let data = r#"{"peer":"b","state":"sending","phase":"resuming","remainingSeconds":1.5,"retries":{"damaged":2}}"#;
-    fake.events.send(format!("event: snapshot-progress\ndata: {data}\n\n").into()).unwrap();
-    let progress = told.recv_timeout(PATIENCE).unwrap();
+    fake.write(EVENTS, format!("event: snapshot-progress\ndata: {data}\n\n"));
+    let progress = told.recv_timeout(TIMEOUT).unwrap();
     assert_eq!((progress.outbound, progress.peer, progress.state.as_str()), (true, 11, "resuming"));
     assert_eq!((progress.remaining, progress.retries["damaged"]), (Some(Duration::from_millis(1500)), 2));
 }
@@ -288,8 +286,8 @@ fn draining_is_reported() {
     let (draining, reported) = sync_channel(1);
     let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
     let _tested = Tested::with(Config { draining: Some(draining), ..config });
-    fake.events.send("event: draining\ndata: {\"graceSeconds\":5.0}\n\n".into()).unwrap();
-    reported.recv_timeout(PATIENCE).unwrap();
+    fake.write(EVENTS, "event: draining\ndata: {\"graceSeconds\":5.0}\n\n");
+    reported.recv_timeout(TIMEOUT).unwrap();
 }
 
 struct Unreadable;
@@ -319,18 +317,153 @@ fn peers_are_set_again_when_the_sidecar_was_started_again() {
     let fake = FakeSidecar::start();
     let tested = Tested::start(&fake);
     let urls = |url: &str| vec![url.to_string()];
-    tested.client.set_peers([(1, urls("http://127.0.0.1:2")), (31, urls("http://127.0.0.1:1"))], [4]);
+    tested.client.set_peers([(31, urls("http://127.0.0.1:1"))], [4]);
     let wanted = r#"peers {"peers":{"1f":{"urls":["http://127.0.0.1:1"]}},"removed":["4"]}"#;
     expect(&fake, wanted);
-    fake.restart();
+    fake.cut(EVENTS);
     expect(&fake, wanted);
+}
+
+#[test]
+fn peers_are_retried_and_messages_to_new_peers_wait() {
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
+    fake.await_session();
+    let mut statuses = fake.script.peer_statuses.lock().unwrap();
+    statuses.extend(["500 Internal Server Error", "401 Unauthorized"]);
+    let result = tested.client.set_peers([(3, vec![]), (4, vec![])], []);
+    tested.client.send(vec![heartbeat(4, "new"), heartbeat(3, "known")]);
+    expect(&fake, "message 3 known");
+    drop(statuses);
+    for _ in 0..3 {
+        expect(&fake, r#"peers {"peers":{"3":{"urls":[]},"4":{"urls":[]}},"removed":[]}"#);
+    }
+    expect(&fake, "message 4 new");
+    result.recv_timeout(TIMEOUT).unwrap().unwrap();
+}
+
+#[test]
+fn invalid_peers_fail_and_the_previous_set_applies() {
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
+    tested.client.set_peers([], [7]).recv_timeout(TIMEOUT).unwrap().unwrap();
+    fake.script.peer_statuses.lock().unwrap().push_back("400 Bad Request");
+    let result = tested.client.set_peers([], [8]).recv_timeout(TIMEOUT).unwrap();
+    assert!(matches!(result, Err(Error::Refused { status: 400, .. })), "{result:?}");
+    for removed in [7, 8, 7] {
+        expect(&fake, &format!(r#"peers {{"peers":{{}},"removed":["{removed}"]}}"#));
+    }
+}
+
+#[test]
+fn heartbeat_overtakes_a_full_queue_of_entries() {
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    fake.await_session();
+    let gate = fake.script.read_gate.lock().unwrap();
+    tested.client.send(vec![message(MessageType::MsgAppend, 3, &"x".repeat(1 << 20)); 40]);
+    tested.expect("unreachable 3");
+    tested.client.send(vec![heartbeat(3, "urgent")]);
+    drop(gate);
+    let position = fake.told.iter().take(10).position(|told| told == "message 3 urgent");
+    assert!(position.is_some());
+}
+
+#[test]
+fn end_of_any_request_discards_received_messages() {
+    let fake = FakeSidecar::start();
+    let tested = Tested::start(&fake);
+    for request in [EVENTS, MESSAGES, SNAPSHOTS, POST] {
+        fake.await_session();
+        tested.client.take_arrivals().unwrap();
+        while tested.woken.try_recv().is_ok() {}
+        fake.write(MESSAGES, frame(&message(MessageType::MsgPropose, 1, "stale")));
+        tested.woken.recv_timeout(TIMEOUT).unwrap();
+        fake.cut(request);
+        assert_eq!(tested.client.take_arrivals().unwrap().messages, []);
+    }
+}
+
+#[test]
+fn suspension_ends_the_session_without_delivering() {
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    fake.expect_reconnect(MESSAGES, |connection| {
+        tested.client.shared.inbox.simulate_suspension();
+        // The ticker may have closed the connection already.
+        drop(connection.write_all(&frame(&heartbeat(1, "stale"))));
+    });
+    fake.write(MESSAGES, frame(&heartbeat(1, "fresh")));
+    tested.expect("fresh");
+}
+
+#[test]
+fn undecodable_message_is_skipped() {
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    fake.write(MESSAGES, [&1u64.to_be_bytes()[..], &[0xff], &frame(&heartbeat(1, "next"))].concat());
+    tested.expect("next");
+}
+
+#[test]
+fn two_snapshots_to_one_replica_get_two_reports() {
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    fake.await_session();
+    tested.client.send(vec![message(MessageType::MsgSnapshot, 3, ""); 2]);
+    fake.write(EVENTS, FINISHED);
+    tested.expect("snapshot 3 Finish");
+    fake.write(EVENTS, "event: missed\ndata: {\"events\": 1}\n\n");
+    tested.expect("snapshot 3 Failure");
+}
+
+#[test]
+fn large_snapshot_has_its_own_request_and_ends_once() {
+    let data = "x".repeat(1 << 20);
+    for (counts, status) in [(r#"{"accepted": 1}"#, SnapshotStatus::Finish), ("{}", SnapshotStatus::Failure)] {
+        let send = |fake: &FakeSidecar, tested: &Tested| {
+            *fake.script.counts.lock().unwrap() = counts;
+            tested.client.send(vec![message(MessageType::MsgSnapshot, 3, &data)]);
+            expect(fake, &format!("large 3 {data}"));
+            if status == SnapshotStatus::Finish {
+                fake.write(EVENTS, FINISHED);
+            }
+        };
+        end_snapshot(send, status);
+    }
+}
+
+fn marked_snapshot() -> Vec<u8> {
+    let mut snapshot = message(MessageType::MsgSnapshot, 1, "marked");
+    let metadata = snapshot.mut_snapshot().mut_metadata();
+    (metadata.term, metadata.index) = (7, 1200);
+    [b"SEPARATE", &8u64.to_be_bytes()[..], &frame(&snapshot)].concat()
+}
+
+#[test]
+fn separate_data_is_deleted_without_opt_in() {
+    let fake = FakeSidecar::start();
+    let mut tested = Tested::start(&fake);
+    fake.write(SNAPSHOTS, [marked_snapshot(), frame(&heartbeat(1, "next"))].concat());
+    expect(&fake, "DELETE /v1/snapshots/7-1200");
+    tested.expect("next");
+}
+
+#[test]
+fn separate_data_is_announced_after_opt_in() {
+    let fake = FakeSidecar::start();
+    let (listener, snapshots) = sync_channel(1);
+    let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
+    let _tested = Tested::with(Config { separate_snapshots: Some(listener), ..config });
+    fake.write(MESSAGES_WITH_SEPARATE_DATA, marked_snapshot());
+    assert_eq!(snapshots.recv_timeout(TIMEOUT).unwrap().data_bytes, 8);
 }
 
 /// Waits until the node is told to stop.
 fn stopped(tested: &Tested) -> Stop {
     loop {
-        tested.woken.recv_timeout(PATIENCE).expect("a reason to stop");
-        if let Err(stop) = tested.client.links.inbox.take() {
+        tested.woken.recv_timeout(TIMEOUT).expect("a reason to stop");
+        if let Err(stop) = tested.client.shared.inbox.take() {
             return stop;
         }
     }
@@ -341,7 +474,7 @@ fn a_removed_member_stops() {
     let fake = FakeSidecar::start();
     let tested = Tested::start(&fake);
     let event = "id: 1\nevent: member-removed\ndata: {\"toldBy\": \"3\", \"reason\": \"gone\"}\n\n";
-    fake.events.send(event.into()).unwrap();
+    fake.write(EVENTS, event);
     let wanted = "this member has been removed from the cluster, as member 3 says: gone";
     assert_eq!(stopped(&tested).to_string(), wanted);
 }
@@ -394,18 +527,38 @@ fn full(kind: MessageType, index: u64) -> Message {
     message
 }
 
+/// Waits until both nodes are attached, and the streams from member 1 to member 2 are open.
+fn await_streams(sender: &Tested, receiver: &Tested) {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        let shared = &sender.client.shared;
+        let status = sender.client.runtime.block_on(shared.api.ask(hyper::Method::GET, "/v1/status", ""));
+        let status = status.and_then(|json| crate::events::parse(&json)).unwrap_or_default();
+        let lanes = &status["peers"][0]["lanes"];
+        let is_connected = [sender, receiver].iter().all(|each| *each.client.shared.is_connected.borrow());
+        if is_connected && lanes["msgapp"]["attached"] == true && lanes["message"]["attached"] == true {
+            return;
+        }
+        assert!(Instant::now() < deadline, "no streams: {status}");
+        thread::sleep(Duration::from_millis(10));
+    }
+}
+
 #[test]
 #[ignore = "needs two sidecars, which RustClientIT starts"]
-fn all_fields_survive_on_every_lane_between_real_sidecars() {
+fn messages_and_snapshots_arrive_unchanged_between_real_sidecars() {
     let of_test = |name| env::var(name).unwrap();
     let (token_file, ca_file) = (Some(of_test("TOKEN_FILE").into()), Some(of_test("CA_FILE").into()));
     let config = Config { cluster: 1, ..Config::default() };
     let sender = Config { url: of_test("SIDECAR_1"), member: 1, token_file, ca_file, ..config.clone() };
     let mut sender = Tested::with(sender);
-    let receiver = Tested::with(Config { url: of_test("SIDECAR_2"), member: 2, ..config });
+    let (listener, separate) = sync_channel(1);
+    let receiver =
+        Tested::with(Config { url: of_test("SIDECAR_2"), member: 2, separate_snapshots: Some(listener), ..config });
+    await_streams(&sender, &receiver);
     let receive = || loop {
-        receiver.woken.recv_timeout(PATIENCE).expect("a message");
-        if let Some(Envelope { message, .. }) = receiver.client.links.inbox.take().unwrap().messages.pop() {
+        receiver.woken.recv_timeout(TIMEOUT).expect("a message");
+        if let Some(Envelope { message, .. }) = receiver.client.shared.inbox.take().unwrap().messages.pop() {
             return message;
         }
     };
@@ -419,7 +572,8 @@ fn all_fields_survive_on_every_lane_between_real_sidecars() {
 
     let (snapshot, data) = (full(MessageType::MsgSnapshot, 9), vec![b'x'; 3 << 20]);
     sender.client.send_snapshot(&snapshot, &data[..]).unwrap();
-    assert_eq!(receive(), snapshot);
+    let marked = separate.recv_timeout(TIMEOUT).unwrap();
+    assert_eq!((&marked.envelope.message, marked.data_bytes), (&snapshot, 3 << 20));
     let received = receiver.client.receive_snapshot(7, 9, |data| {
         let mut bytes = Vec::new();
         data.read_to_end(&mut bytes).map(|_| bytes)
@@ -428,7 +582,7 @@ fn all_fields_survive_on_every_lane_between_real_sidecars() {
     sender.expect("snapshot 2 Finish");
 
     let take = || loop {
-        receiver.woken.recv_timeout(PATIENCE).expect("a message");
+        receiver.woken.recv_timeout(TIMEOUT).expect("a message");
         if let Some(envelope) = receiver.client.take_arrivals().unwrap().messages.pop() {
             return envelope;
         }
@@ -445,11 +599,21 @@ fn all_fields_survive_on_every_lane_between_real_sidecars() {
             fs::write(of_test("SNAPSHOT_SOURCE_DIR") + "/data", "of 8").unwrap();
             sender.client.send_group_snapshot_file(&snapshot, "data").unwrap();
         }
-        assert_eq!(take().group, group);
+        assert_eq!(separate.recv_timeout(TIMEOUT).unwrap().envelope.group, group);
         sender.expect("snapshot 2 Finish");
     }
     for group in [7, 8] {
         let received = receiver.client.receive_group_snapshot(group, 7, 9, |data| io::read_to_string(data));
         assert_eq!(received.unwrap(), format!("of {group}"));
     }
+
+    // Twice the heap of either sidecar.
+    let mut large = full(MessageType::MsgSnapshot, 10);
+    large.mut_snapshot().data = (0..251).collect::<Vec<u8>>().repeat((256 << 20) / 251 + 1).into();
+    sender.client.send(vec![large.clone()]);
+    assert!(receive() == large);
+    sender.expect("snapshot 2 Finish");
+    // A second report would precede that of the next snapshot.
+    sender.client.send(vec![message(MessageType::MsgSnapshot, 9, "to an unknown peer")]);
+    sender.expect("snapshot 9 Failure");
 }

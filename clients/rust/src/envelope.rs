@@ -1,18 +1,16 @@
-//! Many Raft groups on one sidecar.
+//! Messages with their addresses, as the node sees them.
 
 use std::collections::BTreeSet;
 
 use raft::SnapshotStatus;
 use raft::eraftpb::Message;
 
-use crate::{Client, Stop};
-
 /// A message of one of many Raft groups, with the member at the other end.
 ///
 /// Inside a group, the message's `from` and `to` are replica IDs, which need not be member IDs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Envelope {
-    /// 1 or more. With 0 the message belongs to no group, as one of [`Client::send`], and `member` is not used.
+    /// 1 or more. With 0 the message belongs to no group, as one of [`Client::send`](crate::Client::send), and `member` is not used.
     pub group: u64,
     /// The addressee when sending, and the authenticated sender when receiving.
     pub member: u64,
@@ -52,21 +50,14 @@ pub struct Arrivals {
     pub snapshots: Vec<(Address, SnapshotStatus)>,
 }
 
-impl Client {
-    /// As [`send`](Client::send), for messages of groups.
-    ///
-    /// Each group has a queue of its own, and they share the connection by bytes. A group that floods loses only its own messages.
-    pub fn send_groups(&self, envelopes: impl IntoIterator<Item = Envelope>) {
-        self.links.send(envelopes);
-    }
-
-    /// Takes what has arrived, for a node with many groups, instead of [`deliver`](Client::deliver).
-    ///
-    /// An error says that the node has to stop.
-    pub fn take_arrivals(&self) -> Result<Arrivals, Stop> {
-        let mut arrivals = self.links.inbox.take()?;
-        let proposals = self.links.inbox.take_proposals().into_iter();
-        arrivals.messages.extend(proposals.map(|message| Envelope { group: 0, member: message.from, message }));
-        Ok(arrivals)
-    }
+/// A received MsgSnapshot whose data is stored at the sidecar.
+///
+/// Read the data with [`Client::receive_group_snapshot`](crate::Client::receive_group_snapshot), then step the message.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct SeparateSnapshot {
+    /// The MsgSnapshot.
+    pub envelope: Envelope,
+    /// The size of the data.
+    pub data_bytes: u64,
 }

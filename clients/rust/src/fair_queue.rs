@@ -1,0 +1,221 @@
+//! A byte-bounded queue that peers and groups share.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap, VecDeque};
+
+use bytes::Bytes;
+
+use crate::envelope::Address;
+
+/// The limit of one flow: as many as the sidecar queues for a peer.
+pub(crate) const MAX_MESSAGES: usize = 4096;
+/// Added to the size of each message, so that many small ones are bounded too.
+pub(crate) const MESSAGE_OVERHEAD_BYTES: usize = 256;
+/// What a flow may write in one turn.
+const QUANTUM_BYTES: usize = 16 << 10;
+
+pub(crate) struct QueuedMessage {
+    pub to: Address,
+    pub is_snapshot: bool,
+    pub frame: Bytes,
+}
+
+impl QueuedMessage {
+    fn weight(&self) -> usize {
+        self.frame.len() + MESSAGE_OVERHEAD_BYTES
+    }
+}
+
+/// A member and a group.
+type FlowId = (u64, u64);
+
+/// The messages to one member in one group, in order.
+#[derive(Default)]
+struct Flow {
+    messages: VecDeque<QueuedMessage>,
+    bytes: usize,
+    deficit: usize,
+}
+
+/// Flows share the output by bytes (deficit round robin). A flow may fill half of the queue. When the whole queue is full, the
+/// longest backlogs lose their newest messages.
+pub(crate) struct FairQueue {
+    /// Only flows that contain messages.
+    flows: HashMap<FlowId, Flow>,
+    /// The flows that are not held, in the order of their turns.
+    turns: VecDeque<FlowId>,
+    held: BTreeSet<u64>,
+    usage: Usage,
+}
+
+/// A message counts as at most a quarter of the limit, so that any size can pass. The excess is bounded separately.
+struct Usage {
+    max_bytes: usize,
+    bytes: usize,
+    excess_bytes: usize,
+}
+
+impl Usage {
+    /// The counted bytes and the excess.
+    fn split(&self, message: &QueuedMessage) -> (usize, usize) {
+        let counted = message.weight().min(self.max_bytes / 4);
+        (counted, message.weight() - counted)
+    }
+
+    fn release(&mut self, flow: &mut Flow, message: &QueuedMessage) {
+        let (counted, excess) = self.split(message);
+        flow.bytes -= counted;
+        self.bytes -= counted;
+        self.excess_bytes -= excess;
+    }
+}
+
+impl FairQueue {
+    pub fn new(max_bytes: usize) -> FairQueue {
+        let usage = Usage { max_bytes, bytes: 0, excess_bytes: 0 };
+        FairQueue { flows: HashMap::new(), turns: VecDeque::new(), held: BTreeSet::new(), usage }
+    }
+
+    /// Returns the dropped messages, which may include this one.
+    pub fn push(&mut self, message: QueuedMessage) -> Vec<QueuedMessage> {
+        let id = (message.to.member, message.to.group);
+        let (counted, excess) = self.usage.split(&message);
+        let Usage { max_bytes, excess_bytes, .. } = self.usage;
+        let (messages, bytes) = self.flows.get(&id).map_or((0, 0), |flow| (flow.messages.len(), flow.bytes));
+        let fits_excess = excess == 0 || excess_bytes == 0 || excess_bytes + excess <= max_bytes / 2;
+        if messages >= MAX_MESSAGES || bytes + counted > max_bytes / 2 || !fits_excess {
+            return vec![message];
+        }
+        let mut dropped = Vec::new();
+        if self.usage.bytes + counted > max_bytes {
+            // Frees an extra sixteenth, so that the flows are not sorted for every message.
+            dropped = self.shed_to(max_bytes - counted - max_bytes / 16);
+        }
+        let flow = self.flows.entry(id).or_default();
+        if flow.messages.is_empty() && !self.held.contains(&id.0) {
+            flow.deficit = QUANTUM_BYTES;
+            self.turns.push_back(id);
+        }
+        flow.bytes += counted;
+        self.usage.bytes += counted;
+        self.usage.excess_bytes += excess;
+        flow.messages.push_back(message);
+        dropped
+    }
+
+    /// Drops the newer half of the longest backlogs that have at least half the average size. A healthy flow thus loses neither
+    /// a few large entries nor a burst of small ones.
+    fn shed_to(&mut self, bytes: usize) -> Vec<QueuedMessage> {
+        let mut dropped = Vec::new();
+        while self.usage.bytes > bytes {
+            let average = self.usage.bytes / self.flows.len();
+            let mut victims: Vec<_> = self.flows.values_mut().filter(|flow| flow.bytes >= average / 2).collect();
+            victims.sort_by_key(|flow| Reverse(flow.messages.len()));
+            for flow in victims {
+                if self.usage.bytes <= bytes {
+                    break;
+                }
+                for message in flow.messages.split_off(flow.messages.len() / 2) {
+                    self.usage.release(flow, &message);
+                    dropped.push(message);
+                }
+            }
+            self.flows.retain(|_, flow| !flow.messages.is_empty());
+            self.turns.retain(|id| self.flows.contains_key(id));
+        }
+        dropped
+    }
+
+    pub fn pop(&mut self) -> Option<QueuedMessage> {
+        loop {
+            let id = *self.turns.front()?;
+            let flow = self.flows.get_mut(&id)?;
+            let weight = flow.messages.front()?.weight();
+            if weight > flow.deficit {
+                flow.deficit += QUANTUM_BYTES;
+                self.turns.rotate_left(1);
+                continue;
+            }
+            let message = flow.messages.pop_front()?;
+            flow.deficit -= weight;
+            self.usage.release(flow, &message);
+            if flow.messages.is_empty() {
+                self.flows.remove(&id);
+                self.turns.pop_front();
+            }
+            return Some(message);
+        }
+    }
+
+    /// Keeps the messages to exactly these members in the queue.
+    pub fn hold(&mut self, members: &BTreeSet<u64>) {
+        self.turns.extend(self.flows.keys().filter(|(member, _)| self.held.contains(member)));
+        self.turns.retain(|(member, _)| !members.contains(member));
+        self.held.clone_from(members);
+    }
+
+    pub fn is_held(&self, member: u64) -> bool {
+        self.held.contains(&member)
+    }
+
+    pub fn len(&self) -> usize {
+        self.flows.values().map(|flow| flow.messages.len()).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MAX_BYTES: usize = 64 << 20;
+
+    fn message(member: u64, group: u64, bytes: usize) -> QueuedMessage {
+        QueuedMessage { to: Address::new(member, group, member), is_snapshot: false, frame: vec![0; bytes].into() }
+    }
+
+    #[test]
+    fn small_messages_overtake_a_flooding_group() {
+        let mut queue = FairQueue::new(MAX_BYTES);
+        while queue.push(message(11, 1, 1 << 20)).is_empty() {}
+        for group in 2..10_002 {
+            assert!(queue.push(message(11, group, 10)).is_empty());
+        }
+        for group in (2..10_002).chain([1]) {
+            assert_eq!(queue.pop().unwrap().to.group, group);
+        }
+    }
+
+    #[test]
+    fn flooding_peer_loses_only_its_own_messages() {
+        let mut queue = FairQueue::new(MAX_BYTES);
+        while queue.push(message(11, 0, 1 << 20)).is_empty() {}
+        assert!(queue.push(message(12, 0, 1 << 20)).is_empty());
+    }
+
+    #[test]
+    fn oversized_message_displaces_nothing_and_is_queued_once() {
+        let mut queue = FairQueue::new(1 << 20);
+        assert!(queue.push(message(11, 1, 1000)).is_empty());
+        assert!(queue.push(message(11, 2, 2 << 20)).is_empty());
+        assert_eq!(queue.push(message(11, 2, 2 << 20)).len(), 1);
+        assert!(queue.push(message(11, 1, 1000)).is_empty());
+    }
+
+    #[test]
+    fn flooding_groups_make_space_for_the_large_entries_of_another() {
+        let mut queue = FairQueue::new(MAX_BYTES);
+        let mut dropped = 0;
+        for i in 0..120_000 {
+            dropped += queue.push(message(11, 1 + i % 5000, 1000)).len();
+            if i % 30_000 == 29_999 {
+                dropped += queue.push(message(11, 9999, 1 << 20)).len();
+            }
+            assert!(queue.usage.bytes <= MAX_BYTES);
+        }
+
+        let left: Vec<u64> = std::iter::from_fn(|| queue.pop()).map(|message| message.to.group).collect();
+        assert_eq!(left.iter().filter(|&&group| group == 9999).count(), 4);
+        assert!(dropped > 0);
+        assert_eq!((left.len() + dropped, queue.usage.bytes), (120_004, 0));
+    }
+}

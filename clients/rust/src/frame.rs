@@ -1,0 +1,69 @@
+//! The binary frames of the sidecar's HTTP API.
+
+use std::io;
+
+use bytes::{Buf, BufMut, Bytes};
+use protobuf::Message as _;
+use raft::eraftpb::Message;
+
+use crate::api::ResponseBody;
+use crate::envelope::{Address, Envelope};
+use crate::error::Error;
+
+// WIRE: these prefixes stand where a frame's length would, in this order.
+const SEPARATE: u64 = u64::from_be_bytes(*b"SEPARATE");
+const ENVELOPE: u64 = u64::from_be_bytes(*b"ENVELOPE");
+/// WIRE: a larger length is a framing error.
+const MAX_LENGTH: u64 = 1 << 40;
+/// WIRE: a larger MsgSnapshot is sent on a request of its own. Such messages are also encoded and decoded on another thread.
+pub(crate) const LARGE_BYTES: usize = 512 << 10;
+
+pub(crate) fn encode(to: Address, message: &Message) -> io::Result<Bytes> {
+    let body = message.write_to_bytes().map_err(io::Error::other)?;
+    let mut header = Vec::with_capacity(4 * size_of::<u64>());
+    if to.group != 0 {
+        header.put_u64(ENVELOPE);
+        header.put_u64(to.group);
+        header.put_u64(to.member);
+    }
+    header.put_u64(body.len() as u64);
+    // In place, so that a large message is not in memory a third time.
+    let mut frame = body;
+    frame.reserve_exact(header.len());
+    frame.splice(..0, header);
+    Ok(frame.into())
+}
+
+/// A received frame that is not decoded yet.
+pub(crate) struct Frame {
+    pub separate_data_bytes: Option<u64>,
+    pub body: Bytes,
+    group: u64,
+    member: Option<u64>,
+}
+
+impl Frame {
+    pub async fn read(from: &mut ResponseBody) -> Result<Frame, Error> {
+        let (mut separate_data_bytes, mut group, mut member) = (None, 0, None);
+        let mut length = from.take(size_of::<u64>()).await?.get_u64();
+        if length == SEPARATE {
+            let mut header = from.take(2 * size_of::<u64>()).await?;
+            (separate_data_bytes, length) = (Some(header.get_u64()), header.get_u64());
+        }
+        if length == ENVELOPE {
+            let mut header = from.take(3 * size_of::<u64>()).await?;
+            (group, member, length) = (header.get_u64(), Some(header.get_u64()), header.get_u64());
+        }
+        let length = usize::try_from(length)
+            .ok()
+            .filter(|_| length <= MAX_LENGTH)
+            .ok_or_else(|| io::Error::other(format!("invalid frame length {length}")))?;
+        Ok(Frame { separate_data_bytes, body: from.take(length).await?, group, member })
+    }
+
+    pub fn decode(self) -> io::Result<Envelope> {
+        let mut message = Message::default();
+        message.merge_from_bytes(&self.body).map_err(io::Error::other)?;
+        Ok(Envelope { group: self.group, member: self.member.unwrap_or(message.from), message })
+    }
+}

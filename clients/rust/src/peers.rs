@@ -1,0 +1,128 @@
+//! The desired peer set, and its transfer to the sidecar.
+
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use hyper::Method;
+use serde_json::{Map, json};
+use slog::{Logger, error};
+use tokio::sync::Notify;
+use tokio::time::timeout;
+
+use crate::api::Api;
+use crate::error::Error;
+use crate::outbox::Outbox;
+use crate::throttled_log::ThrottledLog;
+
+/// Messages to new peers wait meanwhile, so this is shorter than an election timeout.
+const RETRY_DELAY: Duration = Duration::from_millis(250);
+
+/// Holds messages in the outbox while their recipient is desired but not known to the sidecar. Locks before the outbox.
+pub(crate) struct Peers {
+    state: Mutex<State>,
+    changed: Notify,
+    outbox: Arc<Outbox>,
+    log: Logger,
+    retry_log: ThrottledLog,
+}
+
+#[derive(Default)]
+struct State {
+    /// The last set is the desired one. Earlier ones are fallbacks until the sidecar has accepted a later one.
+    sets: Vec<Arc<PeerSet>>,
+    /// The members that the sidecar certainly has.
+    known: BTreeSet<u64>,
+}
+
+struct PeerSet {
+    members: BTreeSet<u64>,
+    json: String,
+    result: Mutex<Option<Sender<Result<(), Error>>>>,
+}
+
+impl PeerSet {
+    fn complete(&self, result: Result<(), Error>) {
+        if let Some(caller) = self.result.lock().unwrap().take() {
+            drop(caller.send(result));
+        }
+    }
+}
+
+impl State {
+    fn missing(&self) -> BTreeSet<u64> {
+        self.sets.last().map(|desired| &desired.members - &self.known).unwrap_or_default()
+    }
+}
+
+impl Peers {
+    pub fn new(outbox: Arc<Outbox>, log: &Logger) -> Peers {
+        let retry_log = ThrottledLog::new(log);
+        Peers { state: Mutex::default(), changed: Notify::new(), outbox, log: log.clone(), retry_log }
+    }
+
+    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let mut state = self.state.lock().unwrap();
+        let result = change(&mut state);
+        self.outbox.hold(&state.missing());
+        result
+    }
+
+    pub fn set(&self, peers: Vec<(u64, Vec<String>)>, removed: Vec<u64>) -> Receiver<Result<(), Error>> {
+        let members = peers.iter().map(|(id, _)| *id).collect();
+        let peers: Map<_, _> = peers.iter().map(|(id, urls)| (format!("{id:x}"), json!({ "urls": urls }))).collect();
+        let removed: Vec<_> = removed.iter().map(|id| format!("{id:x}")).collect();
+        let json = json!({ "peers": peers, "removed": removed }).to_string();
+        let (sender, receiver) = channel();
+        self.change(|state| state.sets.push(Arc::new(PeerSet { members, json, result: Mutex::new(Some(sender)) })));
+        self.changed.notify_one();
+        receiver
+    }
+
+    /// Opens the outbox for a session with a sidecar that has these peers.
+    pub fn begin_session(&self, session: u64, known: BTreeSet<u64>) {
+        let mut state = self.state.lock().unwrap();
+        state.known = known;
+        self.outbox.begin_session(session, &state.missing());
+    }
+
+    /// Keeps the sidecar up to date for one session, with one request at a time.
+    pub async fn synchronize(&self, api: &Api) -> Infallible {
+        let mut accepted: Option<Arc<PeerSet>> = None;
+        loop {
+            let desired = self.change(|state| {
+                let desired = state.sets.last()?.clone();
+                // The request may remove the others, even if its response is lost.
+                state.known.retain(|member| desired.members.contains(member));
+                Some(desired)
+            });
+            let Some(set) = desired.filter(|set| accepted.as_ref().is_none_or(|last| !Arc::ptr_eq(last, set))) else {
+                self.changed.notified().await;
+                continue;
+            };
+            accepted = None;
+            match api.ask(Method::PUT, "/v1/peers", &set.json).await {
+                Ok(_) => {
+                    self.change(|state| {
+                        let index = state.sets.iter().position(|each| Arc::ptr_eq(each, &set)).unwrap_or_default();
+                        state.sets.drain(..index).for_each(|superseded| superseded.complete(Ok(())));
+                        state.known.clone_from(&set.members);
+                    });
+                    set.complete(Ok(()));
+                    accepted = Some(set);
+                }
+                Err(reason @ Error::Refused { status: 400 | 409 | 413 | 415, .. }) => {
+                    error!(self.log, "failed to update peers: {reason}");
+                    self.change(|state| state.sets.retain(|each| !Arc::ptr_eq(each, &set)));
+                    set.complete(Err(reason));
+                }
+                Err(reason) => {
+                    self.retry_log.warn(format_args!("failed to update peers; retrying: {reason}"));
+                    drop(timeout(RETRY_DELAY, self.changed.notified()).await);
+                }
+            }
+        }
+    }
+}
