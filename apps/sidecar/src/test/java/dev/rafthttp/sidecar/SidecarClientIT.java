@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -24,8 +25,10 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,7 +54,9 @@ class SidecarClientIT extends SidecarFixture {
         startWithoutNode(Sidecars.options(
                 Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.of(token)));
         a = started(client(nodeA, Sidecars.A, raftA).snapshotProgress(progress::add));
-        b = started(client(nodeB, Sidecars.B, raftB).token("secret"));
+        b = started(client(nodeB, Sidecars.B, raftB)
+                .token("secret")
+                .separateSnapshots((snapshot, bytes) -> raftB.process(snapshot)));
         await().until(() ->
                 a.isConnected() && b.isConnected() && a.isReachable(Sidecars.B) && b.isReachable(Sidecars.A));
         awaitStreams();
@@ -98,7 +103,8 @@ class SidecarClientIT extends SidecarFixture {
 
         await().until(() -> progress.stream().anyMatch(event -> event.state().equals("finished")));
         assertThat(progress).last().returns((long) snapshotData.length, SnapshotEvent::bytes);
-        assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
+        await().untilAsserted(() ->
+                assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH)));
         try (InputStream received = b.readSnapshot(0, 7, 1200)) {
             assertThat(received.readAllBytes()).isEqualTo(snapshotData);
         }
@@ -127,13 +133,35 @@ class SidecarClientIT extends SidecarFixture {
         sidecarA.close();
 
         await().until(() -> !a.isConnected() && !a.isReachable(Sidecars.B));
-        // One request of the client has ended by now, but not necessarily the one that sends.
         await().untilAsserted(() -> {
             long before = a.dropped();
             a.send(Sidecars.message(1));
             assertThat(a.dropped()).isEqualTo(before + 1);
         });
         assertThatThrownBy(a::status).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void shouldDeliverSeparateDataInsideMessageWhenReceiverHasNotOptedIn() throws Exception {
+        Message.Builder snapshot = snapshot(Sidecars.A).toBuilder().setFrom(Sidecars.B.value());
+
+        b.sendSnapshot(Envelope.of(snapshot.build()), new ByteArrayInputStream(snapshotData));
+
+        snapshot.getSnapshotBuilder().setData(ByteString.copyFrom(snapshotData));
+        await().until(() -> !raftA.processed().isEmpty());
+        assertThat(raftA.processed()).containsExactly(snapshot.build());
+    }
+
+    @Test
+    void shouldSetPeersUnlessTheyAreInvalid() throws Exception {
+        MemberId c = MemberId.parse("c");
+
+        a.setPeers(Map.of(Sidecars.A, List.of(peerA), c, List.of(peerB)), Set.of())
+                .get();
+
+        assertThat(a.status().peers()).containsExactly(c);
+        assertThatThrownBy(a.setPeers(Map.of(c, List.of(URI.create("ftp://c"))), Set.of())::get)
+                .hasCauseInstanceOf(IllegalArgumentException.class);
     }
 
     @Test

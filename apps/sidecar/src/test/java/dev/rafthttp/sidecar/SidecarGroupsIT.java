@@ -344,6 +344,7 @@ class SidecarGroupsIT extends SidecarFixture {
 
     private SidecarClient client(URI url, MemberId member, Node node) {
         SidecarClient client = SidecarClient.builder(url, member, ClusterId.parse("cafe"), node)
+                .separateSnapshots((snapshot, bytes) -> node.process(snapshot))
                 .build();
         running.add(0, client);
         client.start();

@@ -13,42 +13,49 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a Raft node to its peers through its sidecar, which is another process. There are three long requests: for
- * messages out, messages in, and events. The client repeats a request that has ended, after at most 100 ms at first and
- * at most 1 s later. Snapshots with data have requests of their own.
+ * Connects a Raft node to its peers through its sidecar, which is another process.
  *
- * <p>Started once and closed once, in this order, by its owner; all other methods are thread-safe. Three threads make
- * the requests, and at most eight more carry them, for any number of peers. One more runs while
- * groups have reports or backlogs. All are daemons.
+ * <p>The client keeps one session with the sidecar. When any request of the session ends, or the process was suspended for
+ * 4 s, the client discards its queues in both directions, reports the losses to Raft, and reconnects after 100 ms to 1 s.
+ *
+ * <p>Started once and closed once, in this order, by its owner; all other methods are thread-safe. It uses at most 16 daemon
+ * threads, for any number of peers.
  */
 public final class SidecarClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
 
+    /** A session with a running sidecar starts much sooner. */
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(5);
+
     private final OwnSidecar sidecar;
-    private final SidecarSender sender;
+    private final Reports reports;
+    private final DesiredPeers peers;
     private final SidecarSnapshots snapshots;
-    private final SidecarEvents events;
-    private final List<LongRequest> requests;
-    private final ThreadPoolExecutor groupThread = new ThreadPoolExecutor(
+    private final SessionLoop sessions;
+    private final ThreadPoolExecutor callbackThread = new ThreadPoolExecutor(
             0,
             1,
             10,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             task -> {
-                Thread thread = new Thread(task, "groups of the sidecar's client");
+                Thread thread = new Thread(task, "sidecar-callbacks");
                 thread.setDaemon(true);
                 return thread;
             },
@@ -57,21 +64,22 @@ public final class SidecarClient implements AutoCloseable {
     private SidecarClient(Builder builder) {
         SidecarHttp http = new SidecarHttp(builder.address, builder.token, builder.trusted);
         sidecar = new OwnSidecar(http, builder.member, builder.cluster);
-        GroupReports reports = new GroupReports(builder.callback, groupThread);
-        sender = new SidecarSender(sidecar, reports);
-        snapshots = new SidecarSnapshots(http, reports);
-        events = new SidecarEvents(sidecar, reports, builder.callback, builder.progress, builder.draining);
-        AtomicBoolean isRefused = new AtomicBoolean();
-        Consumer<WrongSidecarException> refused = cause -> {
-            if (isRefused.compareAndSet(false, true)) {
-                builder.refused.accept(cause);
-            }
-        };
-        requests = List.of(
-                new LongRequest("events of " + http, events, refused),
-                new LongRequest(
-                        "messages from " + http, new SidecarReader(sidecar, builder.callback, groupThread), refused),
-                new LongRequest("messages to " + http, sender, refused));
+        reports = new Reports(builder.callback, callbackThread);
+        peers = new DesiredPeers(http);
+        snapshots = new SidecarSnapshots(http);
+        sessions = new SessionLoop(
+                new Session.Context(
+                        sidecar,
+                        peers,
+                        reports,
+                        builder.callback,
+                        callbackThread,
+                        builder.separateSnapshots.isEmpty(),
+                        builder.separateSnapshots.orElse(snapshots::discard),
+                        builder.progress,
+                        builder.draining,
+                        builder.clock),
+                builder.refused);
     }
 
     /**
@@ -81,11 +89,11 @@ public final class SidecarClient implements AutoCloseable {
      *     {@code unix:/PATH}
      * @param member the ID of the node
      * @param cluster the ID of its cluster
-     * @param callback gets the messages in their order on one thread of the client, and the events on another. While
-     *     {@link RaftCallback#process} blocks, no further message is read. If it throws, the exception is logged, and
-     *     the next message follows. {@link RaftCallback#isIdRemoved} is never called, because the sidecar itself knows
-     *     the removed members. A stage that it returns for a message of a group holds only that
-     *     group, which loses messages when more than 32 MiB wait for it
+     * @param callback receives the messages and reports, concurrently on the client's threads, and must not block. An
+     *     incomplete stage from {@link RaftCallback#process} applies backpressure to all later messages, with two exceptions:
+     *     for a MsgProp it delays only later proposals, and for a message of a group only that group. Their backlogs are
+     *     bounded, and drop what does not fit. Exceptions are logged. {@link RaftCallback#isIdRemoved} is never called,
+     *     because the sidecar knows the removed members
      */
     public static Builder builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
         return new Builder(address, member, cluster, callback);
@@ -94,12 +102,14 @@ public final class SidecarClient implements AutoCloseable {
     /** Begins to send and to receive, now or as soon as there is a sidecar. */
     public void start() {
         sidecar.http().start();
-        requests.forEach(LongRequest::start);
+        sessions.start();
     }
 
     /**
-     * Sends a message to the member in its {@code to} field, or drops it if there is no connection to the sidecar now,
-     * or if 4,096 messages or 64 MiB wait for it. Neither blocks nor throws.
+     * Sends a message to the member in its {@code to} field. Neither blocks nor throws. A MsgSnap may have any size.
+     *
+     * <p>Heartbeats, votes and responses overtake queued entries. The message is dropped and reported if there is no session,
+     * or if 4,096 messages or 32 MiB are queued for its peer.
      */
     public void send(Message message) {
         if (message.getTo() != 0) {
@@ -112,16 +122,30 @@ public final class SidecarClient implements AutoCloseable {
      * connection by bytes. Drops, and the end of a MsgSnap, are reported as {@link RaftCallback} says.
      */
     public void send(Envelope envelope) {
-        sender.send(envelope);
-    }
-
-    /** How many messages were dropped because there was no connection, or too many messages waited. */
-    public long dropped() {
-        return sender.dropped();
+        sessions.current().outbox().send(envelope);
     }
 
     /**
-     * Sends a snapshot with its data. Blocks until the sidecar has read all of it, or has rejected it. The sidecar reads
+     * Sets the desired peers. Does not block: the client retries until the sidecar has them, and sets them again in every
+     * session. Messages to a new peer wait until the sidecar has it. Both arguments may include the local member.
+     *
+     * @param urls the peer URLs of each member
+     * @param removed the members that the sidecar tells to stop
+     * @return completes on a thread of the client when the sidecar has this set or a later one. Fails with an {@link
+     *     IllegalArgumentException} if the set is invalid, in which case the previous set applies, and with an {@link
+     *     IllegalStateException} if the client is closed first
+     */
+    public CompletableFuture<Void> setPeers(Map<MemberId, List<URI>> urls, Set<MemberId> removed) {
+        return peers.set(urls, removed);
+    }
+
+    /** Returns the number of outgoing messages that the client has dropped. */
+    public long dropped() {
+        return reports.droppedMessages();
+    }
+
+    /**
+     * Sends a snapshot with separate data, which need not fit in memory. Blocks until the sidecar has read all of it, or has rejected it. The sidecar reads
      * as fast as its disk allows, or as the peer takes it if the data does not fit there. Eight snapshots to a peer are
      * posted at a time, and further calls wait in their order.
      *
@@ -134,7 +158,7 @@ public final class SidecarClient implements AutoCloseable {
      * @throws IOException if the sidecar rejects it or is unreachable, or if the data cannot be read
      */
     public void sendSnapshot(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
-        snapshots.send(snapshot, snapshotData);
+        snapshots.send(snapshot, snapshotData, awaitPendingSnapshots());
     }
 
     /**
@@ -144,7 +168,18 @@ public final class SidecarClient implements AutoCloseable {
      * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a directory
      */
     public void sendSnapshotFile(Envelope snapshot, String name) throws IOException, InterruptedException {
-        snapshots.sendFile(snapshot, name);
+        snapshots.sendFile(snapshot, name, awaitPendingSnapshots());
+    }
+
+    /** Only a session receives the result of a snapshot. */
+    private PendingSnapshots awaitPendingSnapshots() {
+        try {
+            return sessions.awaitSession(SESSION_TIMEOUT).outbox().snapshots();
+        } catch (InterruptedException interrupted) {
+            // The upload then fails, and is reported.
+            Thread.currentThread().interrupt();
+            return sessions.current().outbox().snapshots();
+        }
     }
 
     /**
@@ -158,7 +193,7 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Opens the data that came with a MsgSnap.
+     * Opens the separate data of a MsgSnap that was passed to {@link Builder#separateSnapshots}.
      *
      * @param group that of its envelope; 0 in a program with one group
      * @param term the term in the snapshot's metadata
@@ -180,14 +215,14 @@ public final class SidecarClient implements AutoCloseable {
         return snapshots.delete(group, term, index);
     }
 
-    /** Whether the client is connected with all three requests. */
+    /** Whether the client has a session with the sidecar. */
     public boolean isConnected() {
-        return requests.stream().allMatch(LongRequest::isConnected);
+        return sessions.current().isConnected();
     }
 
     /** Whether the sidecar reaches a peer, according to its events; false without a connection. */
     public boolean isReachable(MemberId peer) {
-        return events.isReachable(peer);
+        return sessions.current().isReachable(peer);
     }
 
     /**
@@ -203,9 +238,10 @@ public final class SidecarClient implements AutoCloseable {
     /** Ends both directions, within 6 s. What waits to be sent is dropped. */
     @Override
     public void close() {
-        requests.forEach(LongRequest::close);
+        sessions.close();
+        peers.close();
         sidecar.http().close();
-        groupThread.shutdown();
+        callbackThread.shutdown();
     }
 
     @Override
@@ -222,6 +258,8 @@ public final class SidecarClient implements AutoCloseable {
         private Optional<Supplier<String>> token = Optional.empty();
         private Optional<TrustedCa> trusted = Optional.empty();
         private Consumer<SnapshotEvent> progress = event -> {};
+        private Optional<SeparateSnapshotHandler> separateSnapshots = Optional.empty();
+        private LongSupplier clock = System::nanoTime;
         private Runnable draining = () -> {};
         private Consumer<WrongSidecarException> refused =
                 cause -> LOG.error("nothing is sent or read: {}", cause.getMessage());
@@ -298,6 +336,20 @@ public final class SidecarClient implements AutoCloseable {
          */
         public Builder draining(Runnable listener) {
             draining = listener;
+            return this;
+        }
+
+        /**
+         * Opts in to separate snapshot data. By default, such data arrives inside the MsgSnap.
+         */
+        public Builder separateSnapshots(SeparateSnapshotHandler handler) {
+            separateSnapshots = Optional.of(handler);
+            return this;
+        }
+
+        /** Replaces the clock that detects a suspension, for tests. */
+        Builder clock(LongSupplier nanos) {
+            clock = nanos;
             return this;
         }
 

@@ -1,11 +1,16 @@
 package dev.rafthttp.sidecarclient;
 
+import com.google.protobuf.CodedOutputStream;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
 import dev.rafthttp.support.Errors;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import org.eclipse.jetty.client.AsyncRequestContent;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.Request;
@@ -21,18 +26,25 @@ import org.eclipse.jetty.io.Content;
  */
 final class SidecarPost extends BufferingResponseListener implements AutoCloseable {
     private static final int MAX_RESPONSE_BYTES = 4 << 10;
+    /** The JDK copies a heap buffer to a direct one of the same size for every write, so writes are kept small. */
+    private static final int WRITE_BYTES = 64 << 10;
+
     private static final String CONTENT_TYPE = "application/octet-stream";
 
     private final AsyncRequestContent body = new AsyncRequestContent(CONTENT_TYPE);
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     private final Request request;
-    private final Runnable ended;
+    private final Consumer<Throwable> ended;
 
     /** The sidecar's response. */
     record Outcome(int status, String text) {}
 
+    SidecarPost(SidecarHttp http, String path) {
+        this(http, path, cause -> {});
+    }
+
     /** @param ended called when the post has ended, perhaps several times, on a thread that must not be blocked */
-    SidecarPost(SidecarHttp http, String path, Runnable ended) {
+    SidecarPost(SidecarHttp http, String path, Consumer<Throwable> ended) {
         super(MAX_RESPONSE_BYTES);
         this.request = http.request(HttpMethod.POST, path).body(body);
         this.ended = ended;
@@ -50,6 +62,34 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
      */
     void write(ByteBuffer bytes) throws IOException {
         Content.Sink.write(body, false, bytes);
+    }
+
+    /** Writes a frame of any size without copying its message. Returns false if the post has ended; its outcome says why. */
+    boolean tryWrite(Envelope envelope) {
+        OutputStream pieces = new OutputStream() {
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                for (long done = 0; done < length; done += WRITE_BYTES) {
+                    int count = (int) Math.min(WRITE_BYTES, length - done);
+                    SidecarPost.this.write(ByteBuffer.wrap(bytes, offset + (int) done, count));
+                }
+            }
+        };
+        try {
+            write(NodeFrames.header(
+                    envelope.group(), envelope.peer(), envelope.message().getSerializedSize()));
+            CodedOutputStream out = CodedOutputStream.newInstance(pieces, WRITE_BYTES);
+            envelope.message().writeTo(out);
+            out.flush();
+            return true;
+        } catch (IOException postEnded) {
+            return false;
+        }
     }
 
     /** Ends the body. */
@@ -73,7 +113,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     @Override
     public void onSuccess(Response response) {
         outcome.complete(new Outcome(response.getStatus(), String.valueOf(getContentAsString())));
-        ended(new IOException("it responded with " + response.getStatus()));
+        ended(SidecarHttp.refused(response.getStatus(), String.valueOf(getContentAsString())));
     }
 
     @Override
@@ -91,7 +131,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     }
 
     private void ended(Throwable why) {
-        ended.run();
+        ended.accept(why);
         // This also ends a write that is under way.
         request.abort(why);
     }

@@ -2,10 +2,9 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,12 +18,15 @@ import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.client.ContentResponse;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Sends and reads snapshots with data, at {@code /v1/snapshots}. Thread-safe.
+ * Sends and reads separate snapshot data, at {@code /v1/snapshots}. Thread-safe.
  */
 final class SidecarSnapshots {
+    private static final Logger LOG = LoggerFactory.getLogger(SidecarSnapshots.class);
+
     private static final String PATH = "/v1/snapshots";
     private static final int READ_BYTES = 64 << 10;
 
@@ -32,27 +34,27 @@ final class SidecarSnapshots {
     private static final int MAX_POSTS_TO_PEER = 8;
 
     private final SidecarHttp http;
-    private final GroupReports reports;
 
     /** For each peer, so that a slow one delays no other. */
     private final Map<MemberId, Semaphore> posts = new ConcurrentHashMap<>();
 
-    SidecarSnapshots(SidecarHttp http, GroupReports reports) {
-        this.reports = reports;
+    SidecarSnapshots(SidecarHttp http) {
         this.http = http;
     }
 
     /** As {@link SidecarClient#sendSnapshot}. */
-    void send(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
-        send(PATH, snapshot, snapshotData);
+    void send(Envelope snapshot, InputStream snapshotData, PendingSnapshots pending)
+            throws IOException, InterruptedException {
+        send(PATH, snapshot, snapshotData, pending);
     }
 
     /** As {@link SidecarClient#sendSnapshotFile}. */
-    void sendFile(Envelope snapshot, String name) throws IOException, InterruptedException {
+    void sendFile(Envelope snapshot, String name, PendingSnapshots pending) throws IOException, InterruptedException {
         send(
                 PATH + "?file=" + URLEncoder.encode(name, StandardCharsets.UTF_8),
                 snapshot,
-                InputStream.nullInputStream());
+                InputStream.nullInputStream(),
+                pending);
     }
 
     /** As {@link SidecarClient#setSnapshotRate}. */
@@ -60,35 +62,25 @@ final class SidecarSnapshots {
         http.put("/v1/snapshot-rate", "{\"bytesPerSecond\":" + bytesPerSecond + "}");
     }
 
-    private void send(String path, Envelope snapshot, InputStream snapshotData)
+    private void send(String path, Envelope snapshot, InputStream snapshotData, PendingSnapshots pending)
             throws IOException, InterruptedException {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
             throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
         }
+        boolean hasEvent = false;
         try (snapshotData) {
-            GroupReports.Sent sent = reports.sending(snapshot, true);
-            check(() -> postInTurn(path, snapshot, snapshotData), () -> sent.ended(SnapshotStatus.FAILURE));
-        }
-    }
-
-    private interface Posting {
-        SidecarPost.Outcome post() throws IOException, InterruptedException;
-    }
-
-    /** @param untold runs if no event will tell the end of the snapshot */
-    private static void check(Posting posting, Runnable untold) throws IOException, InterruptedException {
-        boolean isToBeTold = false;
-        try {
-            SidecarPost.Outcome response = posting.post();
-            isToBeTold =
-                    response.status() == HttpStatus.ACCEPTED_202 || response.status() == HttpStatus.BAD_GATEWAY_502;
+            if (!pending.add(snapshot)) {
+                throw new IOException("cannot send the snapshot: not connected to the sidecar at " + http);
+            }
+            SidecarPost.Outcome response = postInTurn(path, snapshot, snapshotData);
+            hasEvent = response.status() == HttpStatus.ACCEPTED_202 || response.status() == HttpStatus.BAD_GATEWAY_502;
             if (response.status() != HttpStatus.ACCEPTED_202) {
                 throw SidecarHttp.refused(response.status(), response.text());
             }
         } finally {
-            if (!isToBeTold) {
-                untold.run();
+            if (!hasEvent) {
+                pending.fail(snapshot);
             }
         }
     }
@@ -112,9 +104,9 @@ final class SidecarSnapshots {
 
     private SidecarPost.Outcome post(String path, Envelope snapshot, InputStream snapshotData)
             throws IOException, InterruptedException {
-        try (SidecarPost post = new SidecarPost(http, path, () -> {})) {
+        try (SidecarPost post = new SidecarPost(http, path)) {
             post.open();
-            if (write(snapshot, post) && write(snapshotData, post)) {
+            if (post.tryWrite(snapshot) && write(snapshotData, post)) {
                 post.end();
             } else {
                 // Either there is a response, or none will come.
@@ -122,18 +114,6 @@ final class SidecarSnapshots {
             }
             return post.outcome();
         }
-    }
-
-    /** False if the post has ended. */
-    private static boolean write(Envelope snapshot, SidecarPost post) {
-        NodeFrameEncoder frame = new NodeFrameEncoder();
-        frame.add(snapshot);
-        for (@Nullable ByteBuffer piece = frame.next(); piece != null; piece = frame.next()) {
-            if (!write(piece, post)) {
-                return false;
-            }
-        }
-        return true;
     }
 
     /** False if the post has ended. */
@@ -170,6 +150,22 @@ final class SidecarSnapshots {
             case HttpStatus.NOT_FOUND_404 -> false;
             default -> throw SidecarHttp.refused(response.getStatus(), response.getContentAsString());
         };
+    }
+
+    /** Deletes the data of a snapshot that the node cannot handle. */
+    void discard(Envelope snapshot, long dataBytes) {
+        SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
+        LOG.error(
+                "dropped a snapshot from member {} with {} bytes of separate data: separateSnapshots is not set on the client's builder",
+                snapshot.peer(),
+                dataBytes);
+        try {
+            delete(snapshot.group(), metadata.getTerm(), metadata.getIndex());
+        } catch (IOException failure) {
+            LOG.warn("failed to delete the snapshot data: {}", failure.getMessage());
+        } catch (InterruptedException sessionEnded) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private static String path(long group, long term, long index) {

@@ -15,11 +15,13 @@ import java.util.Set;
  *
  * @param member the member that the sidecar belongs to
  * @param cluster the cluster of that member
+ * @param peers its configured peers
  * @param active the peers that it reaches now
  */
-public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> active) {
+public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> peers, Set<MemberId> active) {
 
     public SidecarStatus {
+        peers = Set.copyOf(peers);
         active = Set.copyOf(active);
     }
 
@@ -31,16 +33,23 @@ public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> ac
     static SidecarStatus parse(String json) throws IOException {
         try {
             JsonObject status = JsonParser.parseString(json).getAsJsonObject();
+            Set<MemberId> peers = new HashSet<>();
             Set<MemberId> active = new HashSet<>();
             for (JsonElement each : field(status, "peers").getAsJsonArray()) {
                 JsonObject peer = each.getAsJsonObject();
+                MemberId id = MemberId.parse(field(peer, "id").getAsString());
+                // A remote is a member that has contacted the sidecar without being its peer.
+                if (!peer.has("remote") || !peer.get("remote").getAsBoolean()) {
+                    peers.add(id);
+                }
                 if (peer.has("activeSince")) {
-                    active.add(MemberId.parse(field(peer, "id").getAsString()));
+                    active.add(id);
                 }
             }
             return new SidecarStatus(
                     MemberId.parse(field(status, "member").getAsString()),
                     ClusterId.parse(field(status, "cluster").getAsString()),
+                    peers,
                     active);
         } catch (JsonParseException | IllegalStateException | IllegalArgumentException e) {
             throw new IOException("the sidecar's status is " + json + ", expected its member, cluster and peers", e);

@@ -15,6 +15,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.LogLines;
 import java.io.ByteArrayOutputStream;
@@ -26,13 +27,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +49,9 @@ class SidecarClientTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final MemberId B = new MemberId(0xb);
     private static final MemberId C = new MemberId(0xd);
+    private static final String FINISHED = "event: snapshot-status\ndata: {\"peer\":\"b\",\"status\":\"finish\"}\n\n";
 
+    private final AtomicLong clock = new AtomicLong();
     private final long seed = System.nanoTime();
     private final Random random = new Random(seed);
     private final Raft raft = new Raft();
@@ -71,15 +79,7 @@ class SidecarClientTest {
 
         messages.forEach(client::send);
 
-        byte[] expected = frames(messages);
-        ByteArrayOutputStream posted = new ByteArrayOutputStream();
-        await().atMost(LIMIT).until(() -> {
-            for (byte[] some = sidecar.posted.poll(); some != null; some = sidecar.posted.poll()) {
-                posted.writeBytes(some);
-            }
-            return posted.size() >= expected.length;
-        });
-        assertThat(posted.toByteArray()).as("seed %d", seed).isEqualTo(expected);
+        awaitPosted(sidecar, frames(messages));
         assertThat(sidecar.posts).hasValue(1);
         assertThat(client.dropped()).isZero();
     }
@@ -116,26 +116,154 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldSayThatASnapshotFailedWhenTheSidecarWasStartedAgainMeanwhile() throws Exception {
+    void shouldFailPendingSnapshotsWhenEventsWereMissed() throws Exception {
         ScriptedSidecar sidecar = sidecar(tcp);
-        sidecar.happens("event: run\ndata: {\"run\":\"r1\"}\n\n");
         SidecarClient client = connected(tcp);
         for (long index = 1; index <= 3; index++) {
             client.sendSnapshot(Envelope.of(snapshot(index)), InputStream.nullInputStream());
         }
-        sidecar.events
-                .get(0)
-                .write("event: snapshot-progress\ndata: {\"id\":\"b-7-2\",\"peer\":\"b\",\"state\":\"finished\"}\n\n");
-        sidecar.events
-                .get(0)
-                .write("event: snapshot-progress\ndata: {\"id\":\"b-7-3\",\"peer\":\"b\",\"state\":\"sending\"}\n\n");
-        sidecar.events.get(0).write("event: snapshot-status\ndata: {\"peer\":\"b\",\"status\":\"finish\"}\n\n");
 
-        sidecar.happens("event: run\ndata: {\"run\":\"r2\"}\n\n");
-        sidecar.events.get(0).end();
+        sidecar.events.get(0).write(FINISHED + "event: missed\ndata: {\"events\":1}\n\n");
 
         await().atMost(LIMIT).until(() -> raft.reports.size() == 3);
         assertThat(raft.reports).containsExactly("snapshot b FINISH", "snapshot b FAILURE", "snapshot b FAILURE");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldPostLargeSnapshotSeparatelyAndReportOnce(boolean isRead) throws IOException {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        sidecar.counts = isRead ? sidecar.counts : "{}";
+        SidecarClient client = connected(tcp);
+        Message large = snapshot(1).toBuilder()
+                .setContext(ByteString.copyFrom(new byte[1 << 20]))
+                .build();
+
+        client.send(large);
+
+        awaitPosted(sidecar, frames(List.of(large)));
+        await().atMost(LIMIT).until(() -> sidecar.posts.get() == 2);
+        if (isRead) {
+            sidecar.events.get(0).write(FINISHED);
+        }
+        await().atMost(LIMIT).until(() -> !raft.reports.isEmpty());
+        sidecar.events.get(0).end();
+        await().atMost(LIMIT).until(() -> sidecar.events.size() == 2 && raft.reports.contains("unreachable b"));
+        assertThat(raft.reports).containsExactly(isRead ? "snapshot b FINISH" : "snapshot b FAILURE", "unreachable b");
+    }
+
+    @Test
+    void shouldDeliverOtherMessagesWhenProposalWaits() throws IOException {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        connected(tcp);
+        Message other = messages(1).get(0);
+
+        sidecar.readers.get(0).write(frames(List.of(proposal(1), proposal(2), other)));
+
+        await().atMost(LIMIT).until(() -> raft.messages.contains(other));
+        assertThat(raft.messages).containsExactly(proposal(1), other);
+        raft.leader.complete(null);
+        await().atMost(LIMIT).until(() -> raft.messages.contains(proposal(2)));
+    }
+
+    @Test
+    void shouldDiscardQueuedProposalsWhenSessionEnds() throws IOException {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        SidecarClient client = connected(tcp);
+        sidecar.readers.get(0).write(frames(List.of(proposal(1), proposal(2))));
+        sidecar.readers.get(0).end();
+        await().atMost(LIMIT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
+
+        raft.leader.complete(null);
+        // Reports and backlogs share a thread, so this report follows a stale proposal.
+        sidecar.events.get(1).write("event: unreachable\ndata: {\"peer\":\"b\"}\n\n");
+
+        await().atMost(LIMIT).until(() -> !raft.reports.isEmpty());
+        assertThat(raft.messages).containsExactly(proposal(1));
+    }
+
+    @Test
+    void shouldEndSessionWithoutDeliveringWhenProcessWasSuspended() throws IOException {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        connected(tcp);
+
+        clock.addAndGet(Session.MAX_SUSPENSION.toNanos());
+        sidecar.readers.get(0).write(frames(List.of(proposal(1))));
+
+        await().atMost(LIMIT).until(() -> sidecar.readers.size() == 2);
+        assertThat(raft.messages).isEmpty();
+    }
+
+    @Test
+    void shouldSendOverflowWhenBacklogOfGroupIsFull() {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        connected(tcp);
+
+        sidecar.readers
+                .get(0)
+                .write(NodeFrames.toBytes(
+                        Collections.nCopies(Outbox.MAX_MESSAGES + 2, new Envelope(B, 7, proposal(1)))));
+
+        awaitPosted(sidecar, NodeFrames.overflow(7, B).array());
+    }
+
+    @Test
+    void shouldSkipUndecodableMessageAndUnexpectedSeparateData() throws IOException {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        connected(tcp);
+        List<Message> next = messages(1);
+        ScriptedSidecar.LongResponse reader = sidecar.snapshotReaders.get(0);
+
+        reader.write(new byte[] {0, 0, 0, 0, 0, 0, 0, 1, -1});
+        reader.write(NodeFrames.separateData(8).array());
+        reader.write(frames(List.of(snapshot(1), next.get(0))));
+
+        await().atMost(LIMIT).until(() -> !raft.messages.isEmpty());
+        assertThat(raft.messages).containsExactlyElementsOf(next);
+        assertThat(sidecar.deleted).containsExactly("/v1/snapshots/7-1");
+        assertThat(sidecar.readers)
+                .singleElement()
+                .extracting(each -> each.query)
+                .isEqualTo(Optional.of("snapshot-data=inline"));
+    }
+
+    @Test
+    void shouldRetryPeersAndHoldMessagesToNewPeer() throws Exception {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        sidecar.active = List.of(B);
+        SidecarClient client = connected(tcp);
+        Message toKnown = messages(1).get(0);
+        Message toNew = toKnown.toBuilder().setTo(C.value()).build();
+
+        CompletableFuture<Void> result = client.setPeers(Map.of(B, List.of(tcp), C, List.of(tcp)), Set.of());
+        client.send(toNew);
+        client.send(toKnown);
+
+        awaitPosted(sidecar, frames(List.of(toKnown)));
+        sidecar.peerStatuses.addAll(List.of(500, 401, 200));
+        assertThat(result).succeedsWithin(LIMIT);
+        assertThat(sidecar.peers).hasSize(3);
+        awaitPosted(sidecar, frames(List.of(toNew)));
+    }
+
+    @Test
+    void shouldSetLastValidPeersInEverySession() {
+        ScriptedSidecar sidecar = sidecar(tcp);
+        sidecar.peerStatuses.addAll(List.of(200, 400, 200, 200));
+        SidecarClient client = connected(tcp);
+        assertThat(client.setPeers(Map.of(B, List.of(tcp)), Set.of(C))).succeedsWithin(LIMIT);
+
+        assertThat(client.setPeers(Map.of(), Set.of()))
+                .failsWithin(LIMIT)
+                .withThrowableThat()
+                .withCauseInstanceOf(IllegalArgumentException.class);
+        await().atMost(LIMIT).until(() -> sidecar.peers.size() == 3);
+        sidecar.events.get(0).end();
+
+        await().atMost(LIMIT).until(() -> sidecar.peers.size() == 4);
+        assertThat(sidecar.peers)
+                .last()
+                .isEqualTo("{\"peers\":{\"b\":{\"urls\":[\"" + tcp + "\"]}},\"removed\":[\"d\"]}");
     }
 
     @Test
@@ -146,7 +274,7 @@ class SidecarClientTest {
         Message refusedByRaft =
                 Message.newBuilder().setType(MessageType.MsgHup).setFrom(1).build();
 
-        try (LogLines log = LogLines.of(SidecarReader.class)) {
+        try (LogLines log = LogLines.of(MessageReader.class)) {
             sidecar.readers.get(0).write(frames(List.of(messages.get(0), refusedByRaft, messages.get(1))));
 
             await().atMost(LIMIT).until(() -> raft.messages.size() == 2);
@@ -167,25 +295,23 @@ class SidecarClientTest {
 
         await().atMost(LIMIT).until(() -> raft.messages.size() == 2);
         assertThat(raft.messages).containsExactlyElementsOf(messages);
-        await().atMost(LIMIT)
-                .untilAsserted(
-                        () -> assertThat(sidecar.posts).as("the others stay").hasValue(1));
-        assertThat(sidecar.events).hasSize(1);
+        assertThat(sidecar.snapshotReaders).hasSize(2);
+        assertThat(sidecar.events).hasSize(2);
     }
 
     @Test
     void shouldPostAgainWhenTheSidecarRefusesABody() {
-        try (LogLines log = LogLines.of(LongRequest.class)) {
+        try (LogLines log = LogLines.of(SessionLoop.class)) {
             ScriptedSidecar sidecar = new ScriptedSidecar(tcp);
             running.add(sidecar);
             sidecar.refusal = Optional.of("the message at offset 7 has from 5");
-            SidecarClient client = connected(tcp);
-            client.send(messages(1).get(0));
+            SidecarClient client = client(tcp);
+            client.start();
 
             await().atMost(LIMIT).until(() -> sidecar.posts.get() == 2 && client.isConnected());
             assertThat(log.texts())
                     .anySatisfy(line -> assertThat(line)
-                            .contains("messages to " + tcp)
+                            .contains("session with the sidecar at " + tcp)
                             .contains("it responded with 400")
                             .contains("offset 7 has from 5"));
         }
@@ -195,8 +321,10 @@ class SidecarClientTest {
     void shouldDropWhatIsSentInAnOutageAndSendWhatComesAfterwardsWhenTheSidecarIsBack() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         SidecarClient client = connected(tcp);
+        client.send(messages(1).get(0));
+        await().atMost(LIMIT).until(() -> !sidecar.posted.isEmpty());
         sidecar.close();
-        await().atMost(LIMIT).until(() -> !client.isConnected());
+        await().atMost(LIMIT).until(() -> raft.reports.contains("unreachable b"));
         List<Message> messages = messages(30);
 
         assertThatCode(() -> messages.subList(0, 20).forEach(client::send)).doesNotThrowAnyException();
@@ -205,15 +333,7 @@ class SidecarClientTest {
         ScriptedSidecar back = sidecar(tcp);
         await().atMost(LIMIT).until(client::isConnected);
         messages.subList(20, 30).forEach(client::send);
-        byte[] expected = frames(messages.subList(20, 30));
-        ByteArrayOutputStream posted = new ByteArrayOutputStream();
-        await().atMost(LIMIT).until(() -> {
-            for (byte[] some = back.posted.poll(); some != null; some = back.posted.poll()) {
-                posted.writeBytes(some);
-            }
-            return posted.size() >= expected.length;
-        });
-        assertThat(posted.toByteArray()).isEqualTo(expected);
+        awaitPosted(back, frames(messages.subList(20, 30)));
         assertThat(client.dropped()).isEqualTo(20);
     }
 
@@ -222,12 +342,12 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.reading = new CountDownLatch(1);
         SidecarClient client = connected(tcp);
-        int sent = 4 * OutgoingQueue.MAX_MESSAGES;
+        int sent = 4 * Outbox.MAX_MESSAGES;
         Message message = messages(1).get(0).toBuilder()
                 .setContext(ByteString.copyFrom(new byte[8 << 10]))
                 .build();
 
-        try (LogLines log = LogLines.of(SidecarSender.class)) {
+        try (LogLines log = LogLines.of(Outbox.class)) {
             for (int i = 0; i < sent; i++) {
                 client.send(message);
             }
@@ -258,7 +378,7 @@ class SidecarClientTest {
         client.start();
         client.send(messages(1).get(0));
 
-        await().atMost(LIMIT).until(() -> sidecar.statusAsked.get() == 3 && !refused.isEmpty());
+        await().atMost(LIMIT).until(() -> !refused.isEmpty());
         assertThat(refused)
                 .singleElement()
                 .satisfies(cause -> assertThat(cause)
@@ -267,7 +387,7 @@ class SidecarClientTest {
         assertThat(sidecar.posts).hasValue(0);
         assertThat(sidecar.readers).isEmpty();
         assertThat(client.isConnected()).isFalse();
-        assertThat(sidecar.statusAsked).as("it is not asked again").hasValue(3);
+        assertThat(sidecar.statusAsked).as("it is not asked again").hasValue(1);
     }
 
     @Test
@@ -322,43 +442,6 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldGoOnAfterTheLastEventThatItSawWhenTheStreamEnds() {
-        ScriptedSidecar sidecar = sidecar(tcp);
-        sidecar.active = List.of(B);
-        SidecarClient client = connected(tcp);
-        assertThat(sidecar.events.get(0).lastEventId).isEmpty();
-        sidecar.events.get(0).write("id: 1-41\nevent: unreachable\ndata: {\"peer\":\"b\"}\n\n");
-        await().atMost(LIMIT).until(() -> !raft.reports.isEmpty());
-
-        sidecar.active = List.of(C);
-        sidecar.events.get(0).end();
-
-        await().atMost(LIMIT).until(() -> sidecar.events.size() == 2 && client.isConnected());
-        assertThat(sidecar.events.get(1).lastEventId).contains("1-41");
-        assertThat(client.isReachable(B)).as("as the status says now").isFalse();
-        assertThat(client.isReachable(C)).isTrue();
-    }
-
-    @Test
-    void shouldSayThatTheSidecarWasStartedAgainWhenItsRunIsAnother() {
-        ScriptedSidecar sidecar = sidecar(tcp);
-        sidecar.happens("id: r1-0-0\nevent: run\ndata: {\"run\":\"r1\"}\n\n");
-        SidecarClient client = connected(tcp);
-
-        try (LogLines log = LogLines.of(SidecarEvents.class)) {
-            sidecar.events.get(0).end();
-            await().atMost(LIMIT).until(() -> sidecar.events.size() == 2 && client.isConnected());
-            sidecar.happens("id: r2-0-0\nevent: run\ndata: {\"run\":\"r2\",\"previousRun\":\"r1\"}\n\n");
-            sidecar.events.get(1).end();
-
-            await().atMost(LIMIT).until(() -> !log.texts().isEmpty());
-            assertThat(log.texts())
-                    .containsExactly("the sidecar at " + tcp + " was started again: run r2 after run r1");
-        }
-        assertThat(sidecar.events.get(2).lastEventId).contains("r1-0-0");
-    }
-
-    @Test
     void shouldReachNobodyWhenTheSidecarIsGone() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.active = List.of(B);
@@ -375,20 +458,19 @@ class SidecarClientTest {
         sidecar.status = 503;
         SidecarClient client = client(tcp);
 
-        try (LogLines log = LogLines.of(LongRequest.class)) {
+        try (LogLines log = LogLines.of(SessionLoop.class)) {
             client.start();
-            await().atMost(LIMIT).until(() -> sidecar.statusAsked.get() > 9);
+            await().atMost(LIMIT).until(() -> sidecar.statusAsked.get() > 3);
             await().atMost(LIMIT)
                     .untilAsserted(() -> assertThat(log.texts())
-                            .hasSize(3)
+                            .hasSize(1)
                             .allSatisfy(line ->
-                                    assertThat(line).contains("not connected").contains("it responded with 503")));
+                                    assertThat(line).contains("cannot connect").contains("it responded with 503")));
 
             sidecar.status = 200;
             await().atMost(LIMIT)
-                    .until(() -> client.isConnected() && log.texts().size() == 6);
-            assertThat(log.texts().subList(3, 6))
-                    .allSatisfy(line -> assertThat(line).endsWith(": connected"));
+                    .until(() -> client.isConnected() && log.texts().size() == 2);
+            assertThat(log.texts()).last().isEqualTo("connected to the sidecar at " + tcp);
         }
     }
 
@@ -412,6 +494,25 @@ class SidecarClientTest {
         sidecar.reading.countDown();
     }
 
+    private void awaitPosted(ScriptedSidecar sidecar, byte[] expected) {
+        ByteArrayOutputStream posted = new ByteArrayOutputStream();
+        await().atMost(LIMIT).until(() -> {
+            for (byte[] piece = sidecar.posted.poll(); piece != null; piece = sidecar.posted.poll()) {
+                posted.writeBytes(piece);
+            }
+            return posted.size() >= expected.length;
+        });
+        assertThat(posted.toByteArray()).as("seed %d", seed).isEqualTo(expected);
+    }
+
+    private static Message proposal(long index) {
+        return Message.newBuilder()
+                .setType(MessageType.MsgProp)
+                .setFrom(B.value())
+                .setIndex(index)
+                .build();
+    }
+
     /** The client's own, by their names. */
     private List<String> threads() {
         return Thread.getAllStackTraces().keySet().stream()
@@ -433,6 +534,7 @@ class SidecarClientTest {
     private SidecarClient client(URI address) {
         SidecarClient client = SidecarClient.builder(address, ScriptedSidecar.MEMBER, ScriptedSidecar.CLUSTER, raft)
                 .token("secret")
+                .clock(clock::get)
                 .refused(refused::add)
                 .draining(() -> raft.reports.add("draining"))
                 .build();
@@ -486,6 +588,7 @@ class SidecarClientTest {
 
     /** Keeps what it is told. */
     private static final class Raft implements RaftCallback {
+        private final CompletableFuture<Void> leader = new CompletableFuture<>();
         private final Queue<Message> messages = new ConcurrentLinkedQueue<>();
         private final Queue<String> reports = new ConcurrentLinkedQueue<>();
 
@@ -496,7 +599,7 @@ class SidecarClientTest {
                 throw new IllegalArgumentException("no MicroRaft message stands for it");
             }
             messages.add(message);
-            return TAKEN;
+            return message.getType() == MessageType.MsgProp ? leader : TAKEN;
         }
 
         @Override

@@ -36,8 +36,8 @@ class SidecarSnapshotsIT {
     private final ScriptedSidecar sidecar = new ScriptedSidecar(address);
     private final SidecarHttp http = new SidecarHttp(address, Optional.empty(), Optional.empty());
     private final RecordingCallback raft = new RecordingCallback();
-    private final GroupReports reports = new GroupReports(raft, Runnable::run);
-    private final SidecarSnapshots snapshots = new SidecarSnapshots(http, reports);
+    private final PendingSnapshots pending = new PendingSnapshots(new Reports(raft, Runnable::run));
+    private final SidecarSnapshots snapshots = new SidecarSnapshots(http);
     private final byte[] snapshotData = new byte[3_000_000];
 
     @BeforeEach
@@ -54,7 +54,7 @@ class SidecarSnapshotsIT {
 
     @Test
     void shouldPostTheFrameAndThenTheSnapshotDataWhenASnapshotIsSent() throws Exception {
-        snapshots.send(ofNoGroup(MESSAGE), new ByteArrayInputStream(snapshotData));
+        snapshots.send(ofNoGroup(MESSAGE), new ByteArrayInputStream(snapshotData), pending);
 
         ByteArrayOutputStream expected = new ByteArrayOutputStream();
         expected.writeBytes(SidecarClientTest.frames(List.of(MESSAGE)));
@@ -69,7 +69,7 @@ class SidecarSnapshotsIT {
         sidecar.refusesAtOnce = true;
         sidecar.snapshotStatus = status;
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless()))
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless(), pending))
                 .isInstanceOf(IOException.class)
                 .hasMessage("it responded with " + status + ": {\"error\":\"as the test says\"}");
         assertThat(raft.snapshots()).extracting(SnapshotReport::status).containsExactly(SnapshotStatus.FAILURE);
@@ -80,7 +80,8 @@ class SidecarSnapshotsIT {
         sidecar.refusesAtOnce = true;
         sidecar.snapshotStatus = 502;
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless())).hasMessageContaining("502");
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless(), pending))
+                .hasMessageContaining("502");
 
         assertReportIsPending();
     }
@@ -94,7 +95,8 @@ class SidecarSnapshotsIT {
             }
         });
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), broken)).hasMessage("the disk is broken");
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), broken, pending))
+                .hasMessage("the disk is broken");
 
         assertThat(taken()).isEmpty();
     }
@@ -104,7 +106,7 @@ class SidecarSnapshotsIT {
         Message heartbeat =
                 Message.newBuilder().setType(MessageType.MsgHeartbeat).build();
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(heartbeat), InputStream.nullInputStream()))
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(heartbeat), InputStream.nullInputStream(), pending))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("MsgHeartbeat");
     }
@@ -113,13 +115,14 @@ class SidecarSnapshotsIT {
     void shouldSaySoWhenThereIsNoSidecar() {
         sidecar.close();
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless())).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless(), pending))
+                .isInstanceOf(IOException.class);
     }
 
     private void assertReportIsPending() {
         assertThat(raft.snapshots()).isEmpty();
-        reports.eventsLost();
-        reports.eventsLost();
+        pending.close();
+        pending.close();
         assertThat(raft.snapshots()).hasSize(1);
     }
 

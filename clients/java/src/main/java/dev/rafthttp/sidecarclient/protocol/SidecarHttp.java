@@ -44,11 +44,11 @@ public final class SidecarHttp implements AutoCloseable {
     /** The sidecar is on the same machine, and responds much sooner if it responds at all. */
     private static final long RESPONSE_SECONDS = 5;
 
-    /** A selector, and a few threads that read three connections. */
+    /** A selector, and a few threads that read the connections. */
     private static final int THREADS = 8;
 
-    /** Linux would let the buffer grow to megabytes. In it, no message can pass the flood of another peer. */
-    private static final int RECEIVE_BUFFER_BYTES = 128 << 10;
+    /** A heartbeat cannot overtake entries in a socket's buffers, which Linux would grow to megabytes. */
+    private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
     private static final int MAX_REFUSAL_BYTES = 4 << 10;
 
@@ -79,7 +79,8 @@ public final class SidecarHttp implements AutoCloseable {
         threads.setDaemon(true);
         ClientConnector connector = new LocalConnector(trusted);
         connector.setSelectors(1);
-        connector.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
+        connector.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
+        connector.setSendBufferSize(SOCKET_BUFFER_BYTES);
         connector.setExecutor(threads);
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
@@ -115,6 +116,12 @@ public final class SidecarHttp implements AutoCloseable {
      */
     public ContentResponse ask(HttpMethod method, String path) throws IOException, InterruptedException {
         return whole(request(method, path));
+    }
+
+    /** As {@link #ask(HttpMethod, String)}, with a JSON body. */
+    public ContentResponse ask(HttpMethod method, String path, String json) throws IOException, InterruptedException {
+        return whole(request(method, path)
+                .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8))));
     }
 
     private static ContentResponse whole(Request request) throws IOException, InterruptedException {
@@ -156,9 +163,7 @@ public final class SidecarHttp implements AutoCloseable {
      * @throws IOException if there is no response, or its status is not 2xx
      */
     public void put(String path, String json) throws IOException, InterruptedException {
-        Request request = request(HttpMethod.PUT, path)
-                .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8)));
-        ContentResponse response = whole(request);
+        ContentResponse response = ask(HttpMethod.PUT, path, json);
         if (!HttpStatus.isSuccess(response.getStatus())) {
             throw refused(response.getStatus(), response.getContentAsString());
         }

@@ -30,7 +30,9 @@ public final class SidecarFollower extends FollowerMember {
     public SidecarFollower(String name, Founders founders, URI sidecar, Path snapshotData) {
         super(founders.id(name));
         this.snapshotData = snapshotData;
-        client = SidecarClient.builder(sidecar, id(), founders.cluster(), this).build();
+        client = SidecarClient.builder(sidecar, id(), founders.cluster(), this)
+                .separateSnapshots((snapshot, bytes) -> process(snapshot))
+                .build();
     }
 
     @Override

@@ -141,6 +141,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
     private SidecarClient client(URI node, MemberId member, RecordingCallback raft, Consumer<SnapshotEvent> progress) {
         SidecarClient client = SidecarClient.builder(node, member, ClusterId.parse("cafe"), raft)
                 .snapshotProgress(progress)
+                .separateSnapshots((snapshot, bytes) -> raft.process(snapshot))
                 .build();
         running.add(0, client);
         client.start();

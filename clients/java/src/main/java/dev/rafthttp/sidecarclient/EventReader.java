@@ -1,0 +1,112 @@
+package dev.rafthttp.sidecarclient;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.support.RateLimitedLogger;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Turns the events of one session into reports for Raft, log lines and notifications. One thread reads. */
+final class EventReader {
+    private static final Logger LOG = LoggerFactory.getLogger(EventReader.class);
+
+    private final RateLimitedLogger dropLog = new RateLimitedLogger(EventReader.class);
+    private final RateLimitedLogger snapshotLog = new RateLimitedLogger(EventReader.class);
+    private final Reports reports;
+    private final PendingSnapshots snapshots;
+    private final Consumer<SnapshotEvent> progress;
+    private final Runnable draining;
+    private final Set<MemberId> active = ConcurrentHashMap.newKeySet();
+
+    EventReader(Reports reports, PendingSnapshots snapshots, Consumer<SnapshotEvent> progress, Runnable draining) {
+        this.reports = reports;
+        this.snapshots = snapshots;
+        this.progress = progress;
+        this.draining = draining;
+    }
+
+    /** The peers that the sidecar reaches. The caller adds those of the status before reading starts. Thread-safe. */
+    Set<MemberId> active() {
+        return active;
+    }
+
+    /**
+     * Returns when the response has ended.
+     *
+     * @throws IOException also if events were missed. They may include reports, which the end of the session replaces
+     */
+    void read(ServerSentEvents events) throws IOException {
+        for (Optional<ServerSentEvents.Event> next = events.next(); next.isPresent(); next = events.next()) {
+            ServerSentEvents.Event event = next.get();
+            if (event.name().equals("missed")) {
+                throw new IOException("missed events: " + event.data());
+            }
+            try {
+                handle(event.name(), JsonParser.parseString(event.data()).getAsJsonObject());
+            } catch (RuntimeException failure) {
+                LOG.warn("failed to handle event {}: {}", event.name(), event.data(), failure);
+            }
+        }
+    }
+
+    private void handle(String name, JsonObject data) {
+        switch (name) {
+            case "unreachable" -> reports.unreachable(peer(data));
+            case "groups-dropped" -> groupsDropped(data);
+            case "snapshot-status" -> snapshotStatus(data);
+            case "message-dropped" -> {
+                if (data.has("error")) {
+                    dropLog.warn("the sidecar dropped a message: {}", text(data, "error"));
+                }
+            }
+            case "snapshot-progress" -> progress.accept(SnapshotEvent.of(true, data));
+            case "snapshot-receiving" -> progress.accept(SnapshotEvent.of(false, data));
+            case "draining" -> draining.run();
+            case "peer-active" -> active.add(peer(data));
+            case "peer-inactive" -> active.remove(peer(data));
+            case "member-removed" ->
+                reports.removed(new RemovedMemberException(MemberId.parse(text(data, "toldBy")), text(data, "reason")));
+            default -> LOG.debug("event {}: {}", name, data);
+        }
+    }
+
+    private void groupsDropped(JsonObject data) {
+        DropReason reason = DropReason.valueOf(text(data, "reason").toUpperCase(Locale.ROOT));
+        data.getAsJsonArray("groups")
+                .forEach(
+                        group -> reports.groupDropped(peer(data), Long.parseUnsignedLong(group.getAsString()), reason));
+    }
+
+    private void snapshotStatus(JsonObject data) {
+        SnapshotStatus status = SnapshotStatus.valueOf(text(data, "status").toUpperCase(Locale.ROOT));
+        MemberId peer = peer(data);
+        long group = data.has("group") ? Long.parseUnsignedLong(text(data, "group")) : Envelope.NO_GROUP;
+        long replica = data.has("replica") ? Long.parseUnsignedLong(text(data, "replica")) : peer.value();
+        if (data.has("error")) {
+            snapshotLog.warn("snapshot to peer {} failed: {}", peer, text(data, "error"));
+        }
+        snapshots.complete(new PendingSnapshots.Replica(peer, group, replica), status);
+    }
+
+    private static MemberId peer(JsonObject data) {
+        return MemberId.parse(text(data, "peer"));
+    }
+
+    private static String text(JsonObject data, String field) {
+        if (!data.has(field)) {
+            throw new IllegalArgumentException("missing field " + field);
+        }
+        return data.get(field).getAsString();
+    }
+}

@@ -1,0 +1,88 @@
+package dev.rafthttp.sidecarclient;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.support.RateLimitedLogger;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the outbox of one session to the sidecar. Each of the two loops runs on its own thread until it is interrupted. */
+final class MessageWriter {
+    static final String PATH = "/v1/messages";
+
+    /** Fits in one write. */
+    private static final int BATCH_BYTES = 60 << 10;
+
+    private final RateLimitedLogger snapshotLog = new RateLimitedLogger(MessageWriter.class);
+    private final SidecarHttp http;
+    private final Outbox outbox;
+
+    MessageWriter(SidecarHttp http, Outbox outbox) {
+        this.http = http;
+        this.outbox = outbox;
+    }
+
+    /** Writes everything but large snapshots to the session's long request. */
+    void writeMessages(SidecarPost post) throws IOException, InterruptedException {
+        NodeFrameEncoder frames = new NodeFrameEncoder();
+        while (true) {
+            write(outbox.takeBatch(BATCH_BYTES), frames, post);
+        }
+    }
+
+    private static void write(Outbox.Batch batch, NodeFrameEncoder frames, SidecarPost post) throws IOException {
+        for (Outbox.Overflow overflow : batch.overflows()) {
+            post.write(NodeFrames.overflow(overflow.group(), overflow.member()));
+        }
+        batch.messages().forEach(frames::add);
+        for (@Nullable ByteBuffer piece = frames.next(); piece != null; piece = frames.next()) {
+            post.write(piece);
+        }
+        frames.clear();
+    }
+
+    /** Writes each large snapshot to a request of its own, so that heartbeats do not wait behind it. */
+    void writeLargeSnapshots() throws InterruptedException {
+        while (true) {
+            post(outbox.takeLargeSnapshot());
+        }
+    }
+
+    private void post(Envelope snapshot) throws InterruptedException {
+        try (SidecarPost post = new SidecarPost(http, PATH)) {
+            post.open();
+            if (post.tryWrite(snapshot)) {
+                post.end();
+            } else {
+                post.hangUp();
+            }
+            SidecarPost.Outcome response = post.outcome();
+            // The sidecar emits the result of a snapshot that it has read.
+            if (messagesRead(response.text()) != 1) {
+                throw SidecarHttp.refused(response.status(), response.text());
+            }
+        } catch (IOException failure) {
+            snapshotLog.warn("snapshot to peer {} failed: {}", snapshot.peer(), failure.getMessage());
+            outbox.snapshots().fail(snapshot);
+        }
+    }
+
+    private static long messagesRead(String response) {
+        try {
+            JsonObject counts = JsonParser.parseString(response).getAsJsonObject();
+            return Stream.of("accepted", "dropped")
+                    .filter(counts::has)
+                    .mapToLong(name -> counts.get(name).getAsLong())
+                    .sum();
+        } catch (RuntimeException notCounts) {
+            // The caller logs the response.
+            return 0;
+        }
+    }
+}

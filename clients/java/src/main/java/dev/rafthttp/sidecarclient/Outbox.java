@@ -1,0 +1,221 @@
+package dev.rafthttp.sidecarclient;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.support.FairQueue;
+import dev.rafthttp.support.RateLimitedLogger;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * The outgoing messages of one session. Any thread sends; one thread dequeues batches, and another large snapshots. Every
+ * message that is dropped is reported to Raft.
+ */
+final class Outbox {
+    /** The limit for one peer, group and lane: as many as the sidecar queues for a peer. */
+    static final int MAX_MESSAGES = 4096;
+
+    /** Eight followers with the recommended 8 MiB in flight. One peer or group may use half. */
+    private static final long BULK_BYTES = 64L << 20;
+
+    /** A round of heartbeats of 100,000 replicas. */
+    private static final long URGENT_BYTES = 32L << 20;
+
+    /** Large snapshots are bounded by count, because any size must pass. */
+    private static final int MAX_LARGE_SNAPSHOTS = 64;
+
+    private final RateLimitedLogger dropLog = new RateLimitedLogger(Outbox.class);
+    private final Reports reports;
+    private final PendingSnapshots snapshots;
+    private final Lock lock = new ReentrantLock();
+    private final Condition batchReady = lock.newCondition();
+    private final Condition snapshotReady = lock.newCondition();
+
+    // Guarded by the lock.
+    private final FairQueue urgent = new FairQueue(MAX_MESSAGES, URGENT_BYTES, System::nanoTime);
+    private final FairQueue bulk = new FairQueue(MAX_MESSAGES, BULK_BYTES, System::nanoTime);
+    private final FairQueue held = new FairQueue(MAX_MESSAGES, BULK_BYTES, System::nanoTime);
+    private final List<Envelope> largeSnapshots = new ArrayList<>();
+    private final Set<Overflow> overflows = new LinkedHashSet<>();
+    private final Set<MemberId> recipients = new HashSet<>();
+    private Set<MemberId> heldMembers = Set.of();
+    private boolean closed;
+
+    /** Says that the client dropped messages that it received from a group at a member. */
+    record Overflow(long group, MemberId member) {}
+
+    record Batch(List<Overflow> overflows, List<Envelope> messages) {}
+
+    Outbox(Reports reports) {
+        this.reports = reports;
+        this.snapshots = new PendingSnapshots(reports);
+    }
+
+    PendingSnapshots snapshots() {
+        return snapshots;
+    }
+
+    /** Queues or drops a message. Never blocks. */
+    void send(Envelope envelope) {
+        // Protobuf caches the size, so this also keeps its computation out of the lock.
+        boolean isLarge = envelope.message().getSerializedSize() > NodeFrames.LARGE_BYTES;
+        lock.lock();
+        try {
+            if (isSnapshot(envelope)) {
+                snapshots.add(envelope);
+            }
+            if (closed) {
+                reports.dropped(envelope, DropReason.UNREACHABLE);
+                return;
+            }
+            recipients.add(envelope.peer());
+            if (isLarge && isSnapshot(envelope)) {
+                enqueueLargeSnapshot(envelope);
+            } else {
+                enqueue(envelope);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static boolean isSnapshot(Envelope envelope) {
+        return envelope.message().getType() == MessageType.MsgSnap;
+    }
+
+    private void enqueue(Envelope envelope) {
+        FairQueue queue = Lane.inGroup(envelope.message().getType()) == Lane.MSGAPP ? bulk : urgent;
+        List<Envelope> dropped = new ArrayList<>();
+        if (!(heldMembers.contains(envelope.peer()) ? held : queue).offer(envelope, dropped)) {
+            dropped.add(envelope);
+        }
+        batchReady.signal();
+        for (Envelope each : dropped) {
+            dropLog.warn(
+                    "send queue for peer {} is full ({} messages or {} MiB); dropping messages. Limit Raft's entries in"
+                            + " flight (MaxInflightBytes) to 8 MiB per follower",
+                    each.peer(),
+                    MAX_MESSAGES,
+                    BULK_BYTES / 2 >> 20);
+            reportFull(each);
+        }
+    }
+
+    private void enqueueLargeSnapshot(Envelope snapshot) {
+        if (largeSnapshots.size() < MAX_LARGE_SNAPSHOTS) {
+            largeSnapshots.add(snapshot);
+            snapshotReady.signal();
+        } else {
+            dropLog.warn(
+                    "dropped a snapshot to peer {}: the snapshot queue is full ({} snapshots)",
+                    snapshot.peer(),
+                    MAX_LARGE_SNAPSHOTS);
+            reportFull(snapshot);
+        }
+    }
+
+    private void reportFull(Envelope envelope) {
+        reports.dropped(envelope, DropReason.QUEUE_FULL);
+        if (isSnapshot(envelope)) {
+            snapshots.fail(envelope);
+        }
+    }
+
+    /** Queues an overflow frame, unless an equal one is queued. The limit only matters while the sidecar does not read. */
+    void sendOverflow(long group, MemberId member) {
+        lock.lock();
+        try {
+            if (!closed && overflows.size() < 64 * MAX_MESSAGES) {
+                overflows.add(new Overflow(group, member));
+                batchReady.signal();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Keeps further messages to exactly these members in the queue, and releases those to other members. */
+    void hold(Set<MemberId> members) {
+        lock.lock();
+        try {
+            heldMembers = Set.copyOf(members);
+            held.drain().forEach(this::enqueue);
+            snapshotReady.signal();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Waits for a batch of about this many bytes, urgent messages first. Only an interrupt ends the wait. */
+    Batch takeBatch(int bytes) throws InterruptedException {
+        lock.lockInterruptibly();
+        try {
+            while (overflows.isEmpty() && !hasMessages()) {
+                batchReady.await();
+            }
+            Batch batch = new Batch(List.copyOf(overflows), new ArrayList<>());
+            overflows.clear();
+            for (long left = bytes; left > 0 && hasMessages(); ) {
+                Envelope next = Objects.requireNonNull((urgent.messages() > 0 ? urgent : bulk).poll());
+                left -= NodeFrames.size(next);
+                batch.messages().add(next);
+            }
+            return batch;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean hasMessages() {
+        return urgent.messages() > 0 || bulk.messages() > 0;
+    }
+
+    /** Waits for a large snapshot. Only an interrupt ends the wait. */
+    Envelope takeLargeSnapshot() throws InterruptedException {
+        lock.lockInterruptibly();
+        try {
+            while (true) {
+                for (Iterator<Envelope> queued = largeSnapshots.iterator(); queued.hasNext(); ) {
+                    Envelope next = queued.next();
+                    if (!heldMembers.contains(next.peer())) {
+                        queued.remove();
+                        return next;
+                    }
+                }
+                snapshotReady.await();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Discards the queues and reports the losses. Written messages may have been in a buffer, so they count too. */
+    void close() {
+        lock.lock();
+        try {
+            closed = true;
+            for (List<Envelope> queued : List.of(urgent.drain(), bulk.drain(), held.drain(), largeSnapshots)) {
+                queued.forEach(envelope -> reports.dropped(envelope, DropReason.UNREACHABLE));
+            }
+            recipients.forEach(reports::unreachable);
+            recipients.clear();
+            largeSnapshots.clear();
+            overflows.clear();
+            snapshots.close();
+        } finally {
+            lock.unlock();
+        }
+    }
+}

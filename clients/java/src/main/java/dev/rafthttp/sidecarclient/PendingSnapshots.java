@@ -1,0 +1,74 @@
+package dev.rafthttp.sidecarclient;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.SnapshotStatus;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The unreported snapshots of one session. Each is reported exactly once. Thread-safe. */
+final class PendingSnapshots {
+    private final Reports reports;
+
+    // Guarded by this.
+    private final Map<Replica, List<Envelope>> pending = new HashMap<>();
+    private boolean closed;
+
+    /** All that a {@code snapshot-status} event says about its snapshot. */
+    record Replica(MemberId peer, long group, long id) {
+        static Replica of(Envelope snapshot) {
+            return new Replica(
+                    snapshot.peer(), snapshot.group(), snapshot.message().getTo());
+        }
+    }
+
+    PendingSnapshots(Reports reports) {
+        this.reports = reports;
+    }
+
+    /** Registers a snapshot before the sidecar can read it. If the session has ended, reports a failure and returns false. */
+    synchronized boolean add(Envelope snapshot) {
+        if (closed) {
+            reports.snapshot(snapshot, SnapshotStatus.FAILURE);
+            return false;
+        }
+        pending.computeIfAbsent(Replica.of(snapshot), any -> new ArrayList<>()).add(snapshot);
+        return true;
+    }
+
+    /** Reports the oldest snapshot to a replica, if there is one. */
+    synchronized void complete(Replica replica, SnapshotStatus status) {
+        report(replica, 0, status);
+    }
+
+    /**
+     * Reports a snapshot that the sidecar will not report. If the event of another snapshot to the same replica was attributed
+     * to this one, the other is reported instead.
+     */
+    synchronized void fail(Envelope snapshot) {
+        Replica replica = Replica.of(snapshot);
+        int index = pending.getOrDefault(replica, List.of()).lastIndexOf(snapshot);
+        report(replica, Math.max(0, index), SnapshotStatus.FAILURE);
+    }
+
+    private void report(Replica replica, int index, SnapshotStatus status) {
+        List<Envelope> snapshots = pending.get(replica);
+        if (snapshots != null) {
+            reports.snapshot(snapshots.remove(index), status);
+            if (snapshots.isEmpty()) {
+                pending.remove(replica);
+            }
+        }
+    }
+
+    /** Reports all snapshots as failed. */
+    synchronized void close() {
+        closed = true;
+        pending.values().stream()
+                .flatMap(List::stream)
+                .forEach(snapshot -> reports.snapshot(snapshot, SnapshotStatus.FAILURE));
+        pending.clear();
+    }
+}

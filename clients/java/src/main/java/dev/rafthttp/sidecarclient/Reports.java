@@ -1,0 +1,88 @@
+package dev.rafthttp.sidecarclient;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotStatus;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Passes reports to Raft on an executor, so never inside {@code send} or under a lock. Thread-safe. */
+final class Reports {
+    private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
+
+    private final RaftCallback callback;
+    private final Executor executor;
+    private final LongAdder droppedMessages = new LongAdder();
+    private final AtomicBoolean isRemoved = new AtomicBoolean();
+
+    /** The subjects of queued reports. An equal report is coalesced. */
+    private final Set<Object> queued = ConcurrentHashMap.newKeySet();
+
+    private record Drop(MemberId peer, long group, DropReason reason) {}
+
+    Reports(RaftCallback callback, Executor executor) {
+        this.callback = callback;
+        this.executor = executor;
+    }
+
+    void unreachable(MemberId peer) {
+        coalesce(peer, raft -> raft.reportUnreachable(peer));
+    }
+
+    void groupDropped(MemberId peer, long group, DropReason reason) {
+        coalesce(new Drop(peer, group, reason), raft -> raft.reportDropped(peer, group, reason));
+    }
+
+    /** Counts and reports an outgoing message that the client has dropped. */
+    void dropped(Envelope envelope, DropReason reason) {
+        droppedMessages.increment();
+        if (envelope.group() == Envelope.NO_GROUP || reason == DropReason.UNREACHABLE) {
+            unreachable(envelope.peer());
+        } else {
+            groupDropped(envelope.peer(), envelope.group(), reason);
+        }
+    }
+
+    long droppedMessages() {
+        return droppedMessages.sum();
+    }
+
+    void snapshot(Envelope snapshot, SnapshotStatus status) {
+        report(raft -> raft.reportSnapshot(snapshot, status));
+    }
+
+    /** Reports the removal once, although the sidecar repeats it in every session. */
+    void removed(RemovedMemberException cause) {
+        if (isRemoved.compareAndSet(false, true)) {
+            report(raft -> raft.reportRemoved(cause));
+        }
+    }
+
+    private void coalesce(Object subject, Consumer<RaftCallback> report) {
+        if (queued.add(subject)) {
+            report(raft -> {
+                queued.remove(subject);
+                report.accept(raft);
+            });
+        }
+    }
+
+    private void report(Consumer<RaftCallback> report) {
+        executor.execute(() -> {
+            try {
+                report.accept(callback);
+            } catch (RuntimeException failure) {
+                LOG.warn("the Raft callback failed to process a report", failure);
+            }
+        });
+    }
+}

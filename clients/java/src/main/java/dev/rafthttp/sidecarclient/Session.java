@@ -1,0 +1,200 @@
+package dev.rafthttp.sidecarclient;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.eclipse.jetty.util.IO;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The long requests to the sidecar with their queues and threads. They start together, and when one request ends, all are
+ * closed and the queues are discarded.
+ *
+ * <p>One thread calls {@link #connect}, {@link #awaitEnd} and {@link #close}; the other methods are thread-safe.
+ */
+final class Session implements AutoCloseable {
+    /**
+     * After a longer suspension of the process, received messages are stale: a forwarded proposal could overwrite newer
+     * writes. etcd's read deadline of 5 s has the same effect.
+     */
+    static final Duration MAX_SUSPENSION = Duration.ofSeconds(4);
+
+    /** The precision with which a suspension is measured. */
+    private static final long TICK_MILLIS = 250;
+
+    /** An interrupted thread ends at once, unless it is in a callback that blocks. */
+    private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final Context context;
+    private final Outbox outbox;
+    private final EventReader events;
+    private final AtomicReference<@Nullable Throwable> endCause = new AtomicReference<>();
+    private final CountDownLatch ended = new CountDownLatch(1);
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private final List<Thread> threads = new ArrayList<>();
+    private volatile long lastTickNanos;
+    private volatile boolean isConnected;
+
+    /**
+     * What all sessions of a client share.
+     *
+     * @param executor drains the backlogs of received messages
+     * @param inlinesSnapshotData whether the sidecar should deliver separate data inside the message
+     * @param clock nanoseconds, as {@link System#nanoTime}
+     */
+    record Context(
+            OwnSidecar sidecar,
+            DesiredPeers peers,
+            Reports reports,
+            RaftCallback callback,
+            Executor executor,
+            boolean inlinesSnapshotData,
+            SeparateSnapshotHandler separateSnapshots,
+            Consumer<SnapshotEvent> progress,
+            Runnable draining,
+            LongSupplier clock) {}
+
+    private interface Task {
+        void run() throws IOException, InterruptedException;
+    }
+
+    Session(Context context) {
+        this.context = context;
+        this.outbox = new Outbox(context.reports());
+        this.events = new EventReader(context.reports(), outbox.snapshots(), context.progress(), context.draining());
+    }
+
+    /**
+     * Opens the requests. Events are first, so that no report is missed.
+     *
+     * @param publish runs when messages can be queued. That is before any is received, so that no response is dropped
+     */
+    void connect(Runnable publish) throws IOException, InterruptedException, WrongSidecarException {
+        SidecarHttp http = context.sidecar().http();
+        context.sidecar().status();
+        ServerSentEvents stream = new ServerSentEvents(own(http.get("/v1/events", Map.of())));
+        if (stream.next().filter(first -> first.name().equals("run")).isEmpty()) {
+            throw new IOException("the event stream did not start with a run event");
+        }
+        // Read again, so that no change falls between the status and the events.
+        SidecarStatus status = context.sidecar().status();
+        events.active().addAll(status.active());
+        context.peers().attach(outbox, status.peers());
+        lastTickNanos = context.clock().getAsLong();
+        publish.run();
+        start("events", () -> events.read(stream));
+        start("peers", context.peers()::synchronize);
+        startReader("reader", MessageWriter.PATH + (context.inlinesSnapshotData() ? "?snapshot-data=inline" : ""));
+        startReader("snapshot reader", MessageWriter.PATH + "/snapshots");
+
+        MessageWriter writer = new MessageWriter(http, outbox);
+        SidecarPost post = own(new SidecarPost(http, MessageWriter.PATH, this::end));
+        post.open();
+        start("writer", () -> writer.writeMessages(post));
+        start("snapshot writer", writer::writeLargeSnapshots);
+        isConnected = true;
+    }
+
+    private void startReader(String name, String path) throws IOException, InterruptedException {
+        InputStream response = own(context.sidecar().http().get(path, Map.of()));
+        MessageReader reader = own(new MessageReader(
+                context.callback(), context.separateSnapshots(), context.executor(), outbox, this::isLive));
+        start(name, () -> reader.read(response));
+    }
+
+    private <T extends AutoCloseable> T own(T resource) {
+        resources.add(resource);
+        return resource;
+    }
+
+    private void start(String name, Task task) {
+        Thread thread = new Thread(
+                () -> {
+                    try {
+                        task.run();
+                        end(new EOFException("the sidecar ended its response"));
+                    } catch (Throwable failure) {
+                        end(failure);
+                    }
+                },
+                name + " of sidecar " + context.sidecar());
+        thread.setDaemon(true);
+        threads.add(thread);
+        thread.start();
+    }
+
+    private void end(Throwable cause) {
+        endCause.compareAndSet(null, cause);
+        ended.countDown();
+    }
+
+    /** Returns whether received messages may be delivered. Ends the session if the process was suspended. */
+    private boolean isLive() {
+        return isLiveAt(context.clock().getAsLong());
+    }
+
+    private boolean isLiveAt(long nowNanos) {
+        long gapNanos = nowNanos - lastTickNanos;
+        if (gapNanos >= MAX_SUSPENSION.toNanos()) {
+            end(new IOException("the process was suspended for " + TimeUnit.NANOSECONDS.toMillis(gapNanos) + " ms"));
+        }
+        return endCause.get() == null;
+    }
+
+    /** Notes regularly that the process runs, until the session ends. Returns the cause. */
+    Throwable awaitEnd() throws InterruptedException {
+        while (true) {
+            long now = context.clock().getAsLong();
+            if (isLiveAt(now)) {
+                lastTickNanos = now;
+            }
+            Throwable cause = ended.await(TICK_MILLIS, TimeUnit.MILLISECONDS) ? endCause.get() : null;
+            if (cause != null) {
+                return cause;
+            }
+        }
+    }
+
+    Outbox outbox() {
+        return outbox;
+    }
+
+    boolean isConnected() {
+        return isConnected && endCause.get() == null;
+    }
+
+    boolean isReachable(MemberId peer) {
+        return endCause.get() == null && events.active().contains(peer);
+    }
+
+    /** Closes the requests, discards the queues and reports the losses to Raft. */
+    @Override
+    public void close() {
+        outbox.close();
+        end(new IOException("the session was closed"));
+        threads.forEach(Thread::interrupt);
+        resources.forEach(IO::close);
+        resources.clear();
+        long deadline = System.nanoTime() + JOIN_NANOS;
+        try {
+            for (Thread thread : threads) {
+                TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package dev.rafthttp.sidecarclient;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs one {@link Session} after another on its own thread. Started once and closed once; the rest is thread-safe. */
+final class SessionLoop implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionLoop.class);
+
+    /** A sidecar restarts in about a second. */
+    private static final long MIN_BACKOFF_MILLIS = 100;
+
+    private static final long MAX_BACKOFF_MILLIS = 1000;
+
+    /** Longer than a session takes to close. */
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
+
+    private final Session.Context context;
+    private final Consumer<WrongSidecarException> refused;
+    private final Thread thread;
+
+    /** Closed between sessions, so that it drops and reports what is sent. */
+    private volatile Session current;
+
+    private volatile boolean closed;
+
+    // Owned by the thread.
+    private long backoffMillis = MIN_BACKOFF_MILLIS;
+    private boolean isOutage;
+
+    /** @param refused called on the loop's thread, which then ends */
+    SessionLoop(Session.Context context, Consumer<WrongSidecarException> refused) {
+        this.context = context;
+        this.refused = refused;
+        current = new Session(context);
+        current.close();
+        thread = new Thread(this::run, "session of sidecar " + context.sidecar());
+        thread.setDaemon(true);
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    Session current() {
+        return current;
+    }
+
+    /** Waits for a session for a limited time. Without one, the result is closed. */
+    synchronized Session awaitSession(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!closed && !current.isConnected() && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return current;
+    }
+
+    private synchronized void signalChange() {
+        notifyAll();
+    }
+
+    private void run() {
+        try {
+            while (!closed) {
+                runSession();
+                Thread.sleep(closed ? 0 : backoffMillis);
+                backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
+            }
+        } catch (WrongSidecarException wrong) {
+            refused.accept(wrong);
+        } catch (InterruptedException closing) {
+            LOG.debug("closed the client of the sidecar at {}", context.sidecar());
+        }
+    }
+
+    private void runSession() throws InterruptedException, WrongSidecarException {
+        try (Session session = new Session(context)) {
+            session.connect(() -> current = session);
+            signalChange();
+            if (isOutage) {
+                LOG.info("connected to the sidecar at {}", context.sidecar());
+            }
+            long startNanos = System.nanoTime();
+            Throwable cause = session.awaitEnd();
+            // Two nodes on one sidecar end each other's sessions at once, so a short session counts as a failure.
+            if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_BACKOFF_MILLIS) {
+                backoffMillis = MIN_BACKOFF_MILLIS;
+            }
+            logOutage("session with the sidecar at {} ended; reconnecting: {}", cause);
+        } catch (IOException | RuntimeException failure) {
+            if (!isOutage) {
+                logOutage("cannot connect to the sidecar at {}; retrying: {}", failure);
+            }
+        }
+    }
+
+    private void logOutage(String format, Throwable cause) {
+        isOutage = true;
+        if (!closed) {
+            LOG.warn(format, context.sidecar(), describe(cause));
+            LOG.debug("cause of the outage", cause);
+        }
+    }
+
+    /** Jetty's message describes the whole connection, which is too long for a log line. */
+    private static String describe(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof EOFException) {
+                return "the sidecar closed the connection";
+            }
+        }
+        return failure instanceof IOException ? String.valueOf(failure.getMessage()) : failure.toString();
+    }
+
+    /** Ends the session and the thread. */
+    @Override
+    public void close() {
+        closed = true;
+        signalChange();
+        thread.interrupt();
+        try {
+            thread.join(CLOSE_TIMEOUT.toMillis());
+            if (thread.isAlive()) {
+                LOG.warn("close timed out after {} s", CLOSE_TIMEOUT.toSeconds());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
