@@ -5,6 +5,7 @@ import dev.rafthttp.microraft.proto.MessageContext;
 import dev.rafthttp.microraft.proto.SnapshotChunkRequest;
 import dev.rafthttp.microraft.proto.SnapshotOffer;
 import dev.rafthttp.raftpb.ConfState;
+import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -30,6 +31,12 @@ import java.util.stream.Stream;
 
 /** Converts MicroRaft's messages into raftpb's, as described in {@link RaftpbMapping}. Immutable. */
 final class ToRaftpb {
+    /**
+     * MicroRaft limits a batch only by count, so 1,000 large entries would exceed every queue and message limit. A prefix
+     * of a batch is a valid append, and the leader continues after the index that the follower acknowledges.
+     */
+    private static final int MAX_APPEND_BYTES = 2 << 20;
+
     // WIRE: with this context, etcd marks a MsgVote of a leadership transfer. Members respond to it even while there is
     // a
     // leader.
@@ -81,8 +88,14 @@ final class ToRaftpb {
                 .setIndex(append.getPreviousLogIndex())
                 .setCommit(append.getCommitIndex())
                 .setContext(context(append.getQuerySequenceNumber(), append.getFlowControlSequenceNumber()));
+        long bytes = 0;
         for (LogEntry entry : appended) {
-            raftpb.addEntries(entries.write(entry));
+            Entry written = entries.write(entry);
+            bytes += written.getSerializedSize();
+            if (bytes > MAX_APPEND_BYTES && raftpb.getEntriesCount() > 0) {
+                break;
+            }
+            raftpb.addEntries(written);
         }
     }
 

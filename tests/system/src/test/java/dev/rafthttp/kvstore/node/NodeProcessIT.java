@@ -40,6 +40,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -140,12 +141,52 @@ class NodeProcessIT {
                         .containsOnly(replicas.get(0).digest()));
     }
 
+    @Test
+    @Tag("nodes")
+    void shouldCatchUpWhenStoreExceedsSidecarHeap() throws Exception {
+        for (String name : NAMES) {
+            startSidecar(name);
+        }
+        NAMES.forEach(this::startNode);
+        String leader = awaitLeader();
+        String follower =
+                NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
+        nodes.remove(follower).close();
+        String value = "x".repeat(512 << 10);
+        for (int i = 0; i < 280; i++) {
+            put(leader, "large-" + i, value);
+        }
+
+        // From the log.
+        startNode(follower);
+        await().atMost(LIMIT).until(this::isLevel);
+        assertThat(node(follower).snapshotInstalls()).isZero();
+
+        // From a snapshot.
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        WriteLoad load = new WriteLoad(WRITERS, this::leadingStore, new WriteStats(), timer, seed);
+        load.start();
+        String restarted = stopFollowerUntilItNeedsSnapshot();
+        load.stop();
+        await().atMost(LIMIT).until(load::isDone);
+        timer.shutdownNow();
+        startNode(restarted);
+        await().atMost(LIMIT).until(() -> isLevel() && node(restarted).snapshotInstalls() > 0);
+        assertThat(Replica.differences(replicas())).isEmpty();
+    }
+
     private List<Replica> replicas() {
         return nodes.values().stream().map(process -> process.node().replica()).toList();
     }
 
-    /** A follower is away until the others have forgotten what it lacks, so that it needs a snapshot. */
     private void bringBackANode() {
+        NodeProcess back = startNode(stopFollowerUntilItNeedsSnapshot());
+
+        await().atMost(LIMIT).until(() -> back.node().snapshotInstalls() > 0);
+    }
+
+    /** Returns the name of the stopped follower once the others have compacted the entries that it lacks. */
+    private String stopFollowerUntilItNeedsSnapshot() {
         String leader = awaitLeader();
         String follower =
                 NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
@@ -158,10 +199,7 @@ class NodeProcessIT {
                 .until(() -> leader().map(nodes::get)
                         .filter(process -> process.node().snapshotIndex() > forgotten)
                         .isPresent());
-
-        NodeProcess back = startNode(follower);
-
-        await().atMost(LIMIT).until(() -> back.node().snapshotInstalls() > 0);
+        return follower;
     }
 
     private void bringBackTheLeadersSidecar(WriteStats stats) throws Exception {
