@@ -58,8 +58,15 @@ impl Store {
             state = serde_json::from_slice(&latest.data)?;
         }
         let applied = latest.get_metadata().index;
-        let config =
-            Config { applied, max_size_per_msg: 1 << 20, check_quorum: true, pre_vote: true, ..Config::new(id) };
+        let config = Config {
+            applied,
+            // At most 8 MiB in flight per follower, which the queues of the client and the sidecar can hold.
+            max_size_per_msg: 512 << 10,
+            max_inflight_msgs: 16,
+            check_quorum: true,
+            pre_vote: true,
+            ..Config::new(id)
+        };
         let store = Store { node: RawNode::new(&config, disk, log)?, client, state, applied, waiting: HashMap::new() };
         store.set_peers();
         Ok(store)
