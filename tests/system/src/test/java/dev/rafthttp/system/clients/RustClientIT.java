@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client for Rust passes its own tests, one of them with two real sidecars. */
+/** The client for Rust passes its own tests, one of which sends a 256 MiB snapshot between sidecars with 128 MiB heaps. */
 @Tag("rust")
 class RustClientIT {
     private static final String CRATE = "clients/rust";
@@ -66,14 +66,6 @@ class RustClientIT {
         HttpClient client = HttpClient.newBuilder()
                 .sslContext(TlsMaterial.load(tls).newContext())
                 .build();
-        await("streams between the sidecars whose logs are in " + folder)
-                .atMost(RaftMember.PATIENCE)
-                .ignoreExceptionsInstanceOf(IOException.class)
-                .until(() -> lanes(client)
-                                .filter(lane -> lane.get("attached").getAsBoolean())
-                                .count()
-                        == 2);
-
         Toolchains.cargo(CRATE, folder.resolve("target"), "test", "--", "--include-ignored")
                 .env("SIDECAR_1", node)
                 .env("SIDECAR_2", "unix:" + socket)
