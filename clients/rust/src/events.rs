@@ -26,9 +26,7 @@ pub(crate) async fn check_status(api: &Api, config: &Config) -> Result<BTreeSet<
         let expected = format!("member {:x} in cluster {:x}", config.member, config.cluster);
         return Err(Stop::WrongSidecar { url: config.url.clone(), member, cluster, expected }.into());
     }
-    // A remote is a member that has contacted the sidecar without being its peer.
-    let peers = status["peers"].as_array().into_iter().flatten().filter(|peer| peer["remote"] != true);
-    peers.map(|peer| id(peer, "id")).collect()
+    status["peers"].as_array().into_iter().flatten().map(|peer| id(peer, "id")).collect()
 }
 
 pub(crate) struct Event {

@@ -38,10 +38,7 @@ public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> pe
             for (JsonElement each : field(status, "peers").getAsJsonArray()) {
                 JsonObject peer = each.getAsJsonObject();
                 MemberId id = MemberId.parse(field(peer, "id").getAsString());
-                // A remote is a member that has contacted the sidecar without being its peer.
-                if (!peer.has("remote") || !peer.get("remote").getAsBoolean()) {
-                    peers.add(id);
-                }
+                peers.add(id);
                 if (peer.has("activeSince")) {
                     active.add(id);
                 }
