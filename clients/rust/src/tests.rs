@@ -557,7 +557,7 @@ fn messages_and_snapshots_arrive_unchanged_between_real_sidecars() {
         Tested::with(Config { url: of_test("SIDECAR_2"), member: 2, separate_snapshots: Some(listener), ..config });
     await_streams(&sender, &receiver);
     let receive = || loop {
-        receiver.woken.recv_timeout(TIMEOUT).expect("a message");
+        receiver.woken.recv_timeout(5 * TIMEOUT).expect("a message");
         if let Some(Envelope { message, .. }) = receiver.client.shared.inbox.take().unwrap().messages.pop() {
             return message;
         }

@@ -93,7 +93,9 @@ class RustClientIT {
                         Stream.of(more))
                 .flatMap(each -> each)
                 .toList();
-        sidecars.add(Jvm.rafthttp(List.of("-Xmx128m"), options).start(own.resolve("sidecar.log")));
+        // Only C2 has intrinsics for AES-GCM and SHA-256.
+        sidecars.add(Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), options)
+                .start(own.resolve("sidecar.log")));
     }
 
     /** All lanes from member 1 to member 2. */
