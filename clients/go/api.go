@@ -10,28 +10,34 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
 
 const (
-	askTimeout  = 5 * time.Second
+	callTimeout = 5 * time.Second
 	dialTimeout = 5 * time.Second
-	// An error has one line.
+	// An error response is one line.
 	maxErrorBytes = 4 << 10
-	// Linux would let a socket's buffer grow to megabytes. In it, no message can pass the flood of another peer.
-	receiveBufferBytes = 128 << 10
+	// Linux would grow socket buffers to megabytes, and heartbeats cannot overtake what is already in them.
+	socketBufferBytes = 128 << 10
 )
 
-// StatusError is a response of the sidecar that refuses a request.
+// StatusError is an error response from the sidecar.
 type StatusError struct {
 	Status int
-	// Text is what the sidecar says is wrong.
+	// Text is the sidecar's error message.
 	Text string
 }
 
 func (e *StatusError) Error() string {
-	return fmt.Sprintf("the sidecar responds with %d: %s", e.Status, e.Text)
+	return fmt.Sprintf("the sidecar responded with %d: %s", e.Status, e.Text)
+}
+
+func hasStatus(err error, statuses ...int) bool {
+	var rejected *StatusError
+	return errors.As(err, &rejected) && slices.Contains(statuses, rejected.Status)
 }
 
 // api makes requests to the sidecar.
@@ -43,7 +49,7 @@ type api struct {
 
 func newAPI(config Config) (*api, error) {
 	// No proxy: the sidecar is beside the node.
-	transport := &http.Transport{TLSClientConfig: config.TLS, WriteBufferSize: readBytes, ReadBufferSize: readBytes}
+	transport := &http.Transport{TLSClientConfig: config.TLS, WriteBufferSize: bufferBytes, ReadBufferSize: bufferBytes}
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	dial := dialer.DialContext
 	base := strings.TrimSuffix(config.URL, "/")
@@ -56,24 +62,24 @@ func newAPI(config Config) (*api, error) {
 			return dialer.DialContext(ctx, "unix", path)
 		}
 	case err != nil || parsed.Scheme != "http" && parsed.Scheme != "https" || parsed.Host == "" || parsed.Path != "":
-		return nil, fmt.Errorf("the sidecar's URL is %q: expected http(s)://HOST:PORT or unix:/PATH", config.URL)
+		return nil, fmt.Errorf("invalid sidecar URL %q: expected http(s)://HOST:PORT or unix:/PATH", config.URL)
 	}
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		dialled, err := dial(ctx, network, address)
+		dialed, err := dial(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
-		if tcp, ok := dialled.(*net.TCPConn); ok {
-			if err := tcp.SetReadBuffer(receiveBufferBytes); err != nil {
+		if tcp, ok := dialed.(*net.TCPConn); ok {
+			if err := errors.Join(tcp.SetReadBuffer(socketBufferBytes), tcp.SetWriteBuffer(socketBufferBytes)); err != nil {
 				return nil, errors.Join(err, tcp.Close())
 			}
 		}
-		return &conn{Conn: dialled}, nil
+		return &conn{Conn: dialed}, nil
 	}
 	return &api{base: base, token: config.Token, http: &http.Client{Transport: transport}}, nil
 }
 
-// do makes a request. A response that refuses it is a StatusError.
+// do makes a request. An error response becomes a StatusError.
 func (a *api) do(ctx context.Context, method, path string, body io.Reader, headers ...string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, a.base+path, body)
 	if err != nil {
@@ -85,7 +91,7 @@ func (a *api) do(ctx context.Context, method, path string, body io.Reader, heade
 	if a.token != nil {
 		token, err := a.token()
 		if err != nil {
-			return nil, fmt.Errorf("there is no token: %w", err)
+			return nil, fmt.Errorf("cannot read the token: %w", err)
 		}
 		request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(token))
 	}
@@ -105,9 +111,9 @@ func (a *api) do(ctx context.Context, method, path string, body io.Reader, heade
 	return nil, &StatusError{Status: response.StatusCode, Text: document.Error}
 }
 
-// ask makes a short request with JSON, and reads the response into a value, unless that is nil.
-func (a *api) ask(ctx context.Context, method, path string, document, into any) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+// call makes a short JSON request, and decodes the response unless into is nil.
+func (a *api) call(ctx context.Context, method, path string, document, into any) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var body io.Reader
 	var headers []string

@@ -1,135 +1,110 @@
 package sidecar
 
 import (
+	"maps"
 	"slices"
-	"sync"
 )
 
-// A full queue frees this much beyond what it needs, so that it does not sort its backlogs for every message.
-const shedBytes = maxQueuedBytes / 16
+const (
+	// The limit for one backlog equals the sidecar's for one peer.
+	maxBacklogMessages = 4096
+	// Added to the size of each message, so that a byte limit also bounds small messages.
+	overheadBytes = 128
+)
 
-type weighted interface{ weight() int }
+type sized interface{ size() int }
 
-// A backlog has the messages of one group that wait, oldest first.
-type backlog[T weighted] struct {
+// A backlog holds the waiting messages of one key, oldest first.
+type backlog[K comparable, T sized] struct {
+	key      K
 	messages []T
 	bytes    int
+	// The bytes that the send queue may still write in this backlog's turn.
+	deficit int
 }
 
-// hasSpace reports whether the backlog stays within its share: half of the queue, or one message of any size.
-func (b *backlog[T]) hasSpace(message T) bool {
-	return len(b.messages) == 0 || len(b.messages) < maxQueued && b.bytes+message.weight() <= maxQueuedBytes/2
+// A pool is a set of backlogs that share a byte limit. One backlog may use half of it. The owner provides the locking, and
+// deletes a backlog from byKey when it finds it empty.
+type pool[K comparable, T sized] struct {
+	limit, bytes int
+	byKey        map[K]*backlog[K, T]
 }
 
-func (b *backlog[T]) push(message T) {
-	b.messages = append(b.messages, message)
-	b.bytes += message.weight()
+func newPool[K comparable, T sized](limit int) pool[K, T] {
+	return pool[K, T]{limit: limit, byKey: map[K]*backlog[K, T]{}}
 }
 
-func (b *backlog[T]) pop() T {
+// weight is capped so that an empty backlog accepts a message of any size. The pool holds at most two such messages.
+func (p *pool[K, T]) weight(message T) int {
+	return min(message.size()+overheadBytes, p.limit/2)
+}
+
+// add returns the backlog if it is new, and the dropped messages: the given one if its backlog is full, or messages of the
+// longest backlogs if the pool is full.
+func (p *pool[K, T]) add(key K, message T) (created *backlog[K, T], dropped []T) {
+	own, weight := p.byKey[key], p.weight(message)
+	if own != nil && (len(own.messages) >= maxBacklogMessages || own.bytes+weight > p.limit/2) {
+		return nil, []T{message}
+	}
+	if excess := p.bytes + weight - p.limit; excess > 0 {
+		if weight == p.limit/2 {
+			return nil, []T{message}
+		}
+		// The margin avoids sorting the backlogs for every message.
+		dropped = p.shed(excess + p.limit/16)
+	}
+	if own == nil {
+		own = &backlog[K, T]{key: key}
+		p.byKey[key], created = own, own
+	}
+	own.messages = append(own.messages, message)
+	own.bytes += weight
+	p.bytes += weight
+	return created, dropped
+}
+
+func (p *pool[K, T]) pop(b *backlog[K, T]) T {
 	var none T
 	first := b.messages[0]
 	b.messages[0], b.messages = none, b.messages[1:]
-	b.bytes -= first.weight()
+	b.bytes -= p.weight(first)
+	p.bytes -= p.weight(first)
 	return first
 }
 
-// shed drops messages until the given bytes are free or the backlogs are empty. It drops the newer half of the longest backlogs
-// that have at least half the average size. So a healthy group loses neither a few large entries nor a burst of small ones.
-func shed[T weighted](backlogs []*backlog[T], bytes int) (dropped []T) {
-	for bytes > 0 {
-		backlogs = slices.DeleteFunc(backlogs, func(b *backlog[T]) bool { return len(b.messages) == 0 })
-		if len(backlogs) == 0 {
-			break
-		}
-		total := 0
+// shed frees the given bytes. It drops the newer half of the longest backlogs that have at least half the average size, so a
+// healthy group loses neither a few large entries nor a burst of small ones.
+func (p *pool[K, T]) shed(bytes int) (dropped []T) {
+	target := max(0, p.bytes-bytes)
+	backlogs := slices.Collect(maps.Values(p.byKey))
+	for p.bytes > target {
+		backlogs = slices.DeleteFunc(backlogs, func(b *backlog[K, T]) bool { return len(b.messages) == 0 })
+		slices.SortFunc(backlogs, func(a, b *backlog[K, T]) int { return len(b.messages) - len(a.messages) })
+		average := p.bytes / len(backlogs)
 		for _, b := range backlogs {
-			total += b.bytes
-		}
-		slices.SortStableFunc(backlogs, func(a, b *backlog[T]) int { return len(b.messages) - len(a.messages) })
-		for _, b := range backlogs {
-			if bytes <= 0 || b.bytes < total/len(backlogs)/2 {
-				continue
+			if p.bytes > target && b.bytes >= average/2 {
+				dropped = append(dropped, p.truncate(b, len(b.messages)/2)...)
 			}
-			kept := len(b.messages) / 2
-			for _, message := range b.messages[kept:] {
-				b.bytes -= message.weight()
-				bytes -= message.weight()
-				dropped = append(dropped, message)
-			}
-			b.messages = slices.Clone(b.messages[:kept])
 		}
 	}
 	return dropped
 }
 
-// A sequence is the received messages that stay in order. Proposals are apart, because they wait while there is no leader.
-type sequence struct {
-	member, group uint64
-	isProposal    bool
-}
-
-// An arrival is a received message of a group.
-type arrival struct {
-	step  func()
-	bytes int
-}
-
-func (a arrival) weight() int { return a.bytes + frameBytes }
-
-// A dispatcher steps each sequence on a goroutine of its own, so that a group that blocks delays no other.
-type dispatcher struct {
-	mutex sync.Mutex
-	// Has an entry while the goroutine of that sequence runs.
-	backlogs map[sequence]*backlog[arrival]
-	bytes    int
-}
-
-// dispatch never blocks. It returns how many messages it has dropped.
-func (d *dispatcher) dispatch(s sequence, next arrival, run func(func())) (dropped int) {
-	d.mutex.Lock()
-	defer d.mutex.Unlock()
-	own := d.backlogs[s]
-	if own == nil {
-		if d.backlogs == nil {
-			d.backlogs = map[sequence]*backlog[arrival]{}
-		}
-		d.backlogs[s] = &backlog[arrival]{}
-		run(func() {
-			for isLeft := true; isLeft; next, isLeft = d.next(s) {
-				next.step()
-			}
-		})
-		return 0
+// truncate keeps the oldest messages of a backlog, and returns the others.
+func (p *pool[K, T]) truncate(b *backlog[K, T], kept int) []T {
+	dropped := b.messages[kept:]
+	b.messages = append([]T(nil), b.messages[:kept]...)
+	for _, message := range dropped {
+		b.bytes -= p.weight(message)
+		p.bytes -= p.weight(message)
 	}
-	if !own.hasSpace(next) || next.weight() > maxQueuedBytes/2 {
-		return 1
-	}
-	if excess := d.bytes + next.weight() - maxQueuedBytes; excess > 0 {
-		all := make([]*backlog[arrival], 0, len(d.backlogs))
-		for _, b := range d.backlogs {
-			all = append(all, b)
-		}
-		for _, lost := range shed(all, excess+shedBytes) {
-			d.bytes -= lost.weight()
-			dropped++
-		}
-	}
-	own.push(next)
-	d.bytes += next.weight()
 	return dropped
 }
 
-// next removes the next message of a sequence, or ends the sequence if it has none.
-func (d *dispatcher) next(s sequence) (arrival, bool) {
-	d.mutex.Lock()
-	defer d.mutex.Unlock()
-	own := d.backlogs[s]
-	if len(own.messages) == 0 {
-		delete(d.backlogs, s)
-		return arrival{}, false
+// clear drops all messages and returns their number.
+func (p *pool[K, T]) clear() (dropped int) {
+	for _, b := range p.byKey {
+		dropped += len(p.truncate(b, 0))
 	}
-	first := own.pop()
-	d.bytes -= first.weight()
-	return first, true
+	return dropped
 }

@@ -1,5 +1,6 @@
-// Package sidecar connects a Raft node to its peers through a rafthttp sidecar, which is another process, usually on the
-// same machine. It works with any Raft library. The packages etcdraft and etcdraft36 have what go.etcd.io/raft needs.
+// Package sidecar connects a Raft node to its peers through a rafthttp sidecar, which is another process, usually on the same
+// machine. It works with any Raft library; the packages etcdraft and etcdraft36 adapt it to go.etcd.io/raft. It implements the
+// client contract in docs/reference/verify-node.md.
 package sidecar
 
 import (
@@ -14,127 +15,148 @@ import (
 	"time"
 )
 
+// A sidecar needs about a second to restart.
 const (
-	// A sidecar needs about a second to start again. Ten attempts in that second cost nothing.
-	firstPause   = 100 * time.Millisecond
-	longestPause = time.Second
-	// Raft itself allows far fewer proposals that wait for a leader.
-	maxProposals = 1024
+	minBackoff = 100 * time.Millisecond
+	maxBackoff = time.Second
 )
 
-// Config says which sidecar to use.
+// ErrClosed means that the client was closed or stopped before an operation completed.
+var ErrClosed = errors.New("the sidecar client is closed")
+
+// Config selects the sidecar.
 type Config struct {
-	// URL is where the sidecar listens for its node (--listen-node): http(s)://HOST:PORT or unix:/PATH.
+	// URL is the sidecar's --listen-node: http(s)://HOST:PORT or unix:/PATH.
 	URL string
-	// Member and Cluster are the IDs of the node and of its cluster. The sidecar must have the same.
+	// Member and Cluster are the IDs of the node and its cluster. They must match the sidecar's.
 	Member, Cluster uint64
-	// Token returns the token in the sidecar's --node-token-file. It is called for each request. Nil: there is no token.
+	// Token returns the contents of the sidecar's --node-token-file. It is called for each request. It may be nil.
 	Token func() (string, error)
-	// TLS is for a URL that begins with https. Nil: the sidecar's certificate must be of a CA that the system trusts.
+	// TLS applies to an https URL. If it is nil, the system must trust the sidecar's certificate.
 	TLS *tls.Config
-	// Stop is called once if the node has to stop: its member has been removed from the cluster (RemovedError), or the
-	// sidecar is that of another member (WrongSidecarError). Nothing is sent or received any more. It runs on a goroutine of
-	// the client, and may call Close. Nil: the log has an error.
+	// Stop is called once if the node must stop: its member was removed from the cluster (RemovedError), or the sidecar belongs
+	// to another member (WrongSidecarError). The client no longer sends or receives. Stop runs on its own goroutine and may
+	// call Close. If it is nil, the client logs an error.
 	Stop func(error)
 	// Draining is called when the sidecar begins to shut down, and again if the client reconnects meanwhile. The sidecar
-	// carries messages until the client is closed or its grace period ends, so a leader should transfer its leadership now.
+	// carries messages until the client is closed or the grace period ends, so a leader should transfer its leadership now.
 	// It must not block. It may be nil.
 	Draining func()
-	// SnapshotProgress is called about once per second for each snapshot with data that is sent or received. It must not block.
-	// It may be nil.
+	// SeparateSnapshotData declares that Step checks each MsgSnap with SeparateData, and reads such data with ReceiveSnapshot.
+	// By default, data that a peer sent with SendSnapshot arrives in the message.
+	SeparateSnapshotData bool
+	// SnapshotProgress is called about once per second for each large snapshot that is being sent or received. It must not
+	// block. It may be nil.
 	SnapshotProgress func(SnapshotProgress)
-	// Log is where outages and their ends are told, once each. Nil: slog.Default().
+	// Log receives outages and the reasons for dropped messages. The default is slog.Default().
 	Log *slog.Logger
 }
 
 // Raft is the part of a Raft library that the client calls. Both reports come from one goroutine. They may block.
 type Raft[M any] interface {
-	// Step takes a message that has arrived. Messages come in their order from one goroutine, and proposals from another:
-	// Raft may hold a proposal until there is a leader, whose messages would otherwise wait behind it.
+	// Step delivers a received message. Calls are sequential and in order of arrival, except that proposals have a sequence
+	// of their own: Raft may block on a proposal until there is a leader. Step should return when the context ends, which it
+	// does when the connection to the sidecar is lost.
 	Step(context.Context, M) error
-	// ReportUnreachable says that messages to a peer were probably lost.
+	// ReportUnreachable reports that messages to a peer were probably lost.
 	ReportUnreachable(peer uint64)
-	// ReportSnapshot says, once for each snapshot that was sent, whether the peer has received it.
+	// ReportSnapshot reports, once for each sent snapshot, whether the peer received it.
 	ReportSnapshot(peer uint64, received bool)
 }
 
-// Codec says how the messages of a Raft library are written and read, in the form of etcd's raftpb.Message.
+// Envelope is a message of one of many Raft groups, with the member at the other end. Inside a group, the message's From and To
+// are replica IDs, which need not be member IDs.
+type Envelope[M any] struct {
+	// Group is 1 or more. With 0 the message belongs to no group, like those of Client.Send, and Member is not used.
+	Group uint64
+	// Member is the recipient when sending, and the authenticated sender when receiving.
+	Member  uint64
+	Message M
+}
+
+// Groups is a node with replicas of many Raft groups. All reports come from one goroutine. They may block.
+type Groups[M any] interface {
+	// Step delivers a message of any group, even an unknown one. It is called concurrently and may block until its context
+	// ends, which delays only that group's messages from that member. Proposals have a sequence of their own. When 64 MiB are
+	// waiting, the longest backlogs lose messages, and their senders get ReportDropped.
+	Step(context.Context, Envelope[M]) error
+	// ReportUnreachable reports, once for all groups, that messages to a member were probably lost.
+	ReportUnreachable(member uint64)
+	// ReportDropped reports that messages of one group to a reachable member were dropped.
+	ReportDropped(member, group uint64)
+	// ReportSnapshot reports, once for each sent snapshot, whether the member received it. The replica is the message's To.
+	ReportSnapshot(member, group, replica uint64, received bool)
+}
+
+// Codec converts the messages of a Raft library to and from the encoding of etcd's raftpb.Message. It is called concurrently.
 type Codec[M any] interface {
 	Marshal(M) ([]byte, error)
-	// Unmarshal must not keep the bytes.
+	// Unmarshal must not retain the bytes.
 	Unmarshal([]byte) (M, error)
 	Describe(M) Description
 }
 
-// Description is what the client has to know of a message.
+// Description is what the client needs to know about a message before it is encoded.
 type Description struct {
-	// To is the ID of the receiver.
+	// To is the ID of the recipient.
 	To uint64
-	// IsProposal is true for MsgProp.
-	IsProposal bool
-	// IsSnapshot is true for MsgSnap.
-	IsSnapshot bool
+	// SnapshotBytes is the size of a MsgSnap's data. It is optional, and lets Send return without encoding a large snapshot.
+	SnapshotBytes int
 }
 
-// RemovedError says that the member has been removed from its cluster. It must not come back with the same ID.
+// RemovedError means that the member was removed from its cluster. Its ID must not be reused.
 type RemovedError struct {
-	// ToldBy is the member that says so.
+	// ToldBy is the member that reported the removal.
 	ToldBy uint64
 	Reason string
 }
 
 func (e *RemovedError) Error() string {
-	return fmt.Sprintf("this member has been removed from the cluster, as member %x says: %s", e.ToldBy, e.Reason)
+	return fmt.Sprintf("this member was removed from the cluster, as reported by member %x: %s", e.ToldBy, e.Reason)
 }
 
-// WrongSidecarError says that the sidecar is that of another member.
+// WrongSidecarError means that the sidecar belongs to another member.
 type WrongSidecarError struct {
 	URL                                              string
 	Member, Cluster, ExpectedMember, ExpectedCluster uint64
 }
 
 func (e *WrongSidecarError) Error() string {
-	return fmt.Sprintf("the sidecar at %s is that of member %x in cluster %x: expected member %x in cluster %x",
+	return fmt.Sprintf("the sidecar at %s belongs to member %x in cluster %x, not to member %x in cluster %x",
 		e.URL, e.Member, e.Cluster, e.ExpectedMember, e.ExpectedCluster)
 }
 
-// Client sends a node's messages, and gives those of its peers to Raft. There are three long requests to the sidecar: for
-// messages out, messages in, and events. A request that has ended is repeated, after 100 ms at first and at most 1 s later.
-// All methods may be called from any goroutine.
+// Client sends a node's messages and delivers those of its peers to Raft. When it loses the sidecar, it discards all queued
+// messages, reports them to Raft, and reconnects after 100 ms to 1 s. All methods are safe for concurrent use.
 type Client[M any] struct {
 	config   Config
 	codec    Codec[M]
 	node     Groups[M]
 	api      *api
-	log      *slog.Logger
-	context  context.Context
+	log      *logger
+	closed   context.Context
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 	stopping sync.Once
-	queue    atomic.Pointer[queue]
-	dropped  atomic.Uint64
-	reports  *reports
-	events   events
-	peers    peers
-	uploads  uploads
-	groups   dispatcher
-	// When received messages were last logged as dropped. Only for receive.
-	warned time.Time
+	// Nil while the sidecar is not connected.
+	session    atomic.Pointer[session[M]]
+	dropped    atomic.Uint64
+	reports    *reports
+	peers      peerState
+	dispatcher dispatcher
 }
 
-// Start begins to send and to receive, now or as soon as there is a sidecar. It fails only if the URL is of another form.
+// Start returns a client that connects as soon as the sidecar is available. It fails only if the URL is invalid.
 func Start[M any](config Config, codec Codec[M], raft Raft[M]) (*Client[M], error) {
-	c, err := newClient(config, codec)
-	if err != nil {
-		return nil, err
-	}
-	node := &oneGroup[M]{raft: raft, codec: codec, log: c.log, proposals: make(chan M, maxProposals)}
-	c.run(func() { node.propose(c.context) })
-	c.start(node)
-	return c, nil
+	return start(config, codec, func(log *logger) Groups[M] { return oneGroup[M]{raft, log} })
 }
 
-func newClient[M any](config Config, codec Codec[M]) (*Client[M], error) {
+// StartGroups is Start for a node with many groups.
+func StartGroups[M any](config Config, codec Codec[M], groups Groups[M]) (*Client[M], error) {
+	return start(config, codec, func(*logger) Groups[M] { return groups })
+}
+
+func start[M any](config Config, codec Codec[M], node func(*logger) Groups[M]) (*Client[M], error) {
 	if config.Log == nil {
 		config.Log = slog.Default()
 	}
@@ -142,21 +164,14 @@ func newClient[M any](config Config, codec Codec[M]) (*Client[M], error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client[M]{config: config, codec: codec, api: api, log: config.Log.With("sidecar", config.URL), reports: newReports()}
-	c.context, c.cancel = context.WithCancel(context.Background())
-	c.events.began = make(chan struct{})
-	c.peers.changed = make(chan struct{}, 1)
-	c.queue.Store(closedQueue())
+	log := &logger{Logger: config.Log.With("sidecar", config.URL), warnings: map[string]warning{}}
+	c := &Client[M]{config: config, codec: codec, node: node(log), api: api, log: log, reports: newReports()}
+	c.closed, c.cancel = context.WithCancel(context.Background())
+	c.peers.changed = make(chan struct{})
+	c.dispatcher.pool, c.dispatcher.spawn = newPool[sequence, delivery](maxReceivedBytes), c.run
+	c.run(func() { c.reports.deliver(c.closed, c.node) })
+	c.run(c.runSessions)
 	return c, nil
-}
-
-func (c *Client[M]) start(node Groups[M]) {
-	c.node = node
-	c.run(func() { c.reports.tell(c.context, node) })
-	c.run(c.tellPeers)
-	c.run(func() { c.again("events", c.listen) })
-	c.run(func() { c.again("messages out", c.send) })
-	c.run(func() { c.again("messages in", c.receive) })
 }
 
 func (c *Client[M]) run(task func()) {
@@ -167,65 +182,64 @@ func (c *Client[M]) run(task func()) {
 	}()
 }
 
-// Close ends all requests, and returns when Raft is no longer called. Messages that wait are dropped. It must not be called
-// by a method of Raft.
+// Close ends all requests and drops the queued messages. It returns when Raft is no longer called, so a method of Raft must not
+// call it.
 func (c *Client[M]) Close() {
 	c.cancel()
 	c.running.Wait()
-	c.api.close()
 }
 
-// Dropped returns how many messages were dropped: there was no connection, or too many waited.
+// Dropped returns the number of outgoing messages that the client has dropped.
 func (c *Client[M]) Dropped() uint64 {
 	return c.dropped.Load()
 }
 
-// again repeats a request until the client is closed. An outage has one line in the log, and its end another.
-func (c *Client[M]) again(what string, request func(ctx context.Context, connected func()) error) {
-	pause, isOutage := firstPause, false
-	for {
-		var since time.Time
-		err := request(c.context, func() {
-			since = time.Now()
-			if isOutage {
-				isOutage = false
-				c.log.Info("connected again", "for", what)
+// runSessions reconnects until the client is closed.
+func (c *Client[M]) runSessions() {
+	defer c.peers.close()
+	var retry backoff
+	for outage := false; c.closed.Err() == nil; retry.wait(c.closed) {
+		var connected time.Time
+		err := c.runSession(func() {
+			if connected = time.Now(); outage {
+				c.log.Info("connected to the sidecar")
 			}
 		})
-		if c.context.Err() != nil {
-			return
+		switch {
+		case c.closed.Err() != nil:
+		case !connected.IsZero():
+			c.log.Warn("lost the connection to the sidecar; reconnecting", "error", err)
+			// Two nodes that share a sidecar end each other's sessions at once, and must keep backing off.
+			if time.Since(connected) > maxBackoff {
+				retry = backoff{}
+			}
+		case !outage:
+			c.log.Warn("cannot connect to the sidecar; retrying", "error", err)
 		}
-		var wrong *WrongSidecarError
-		if errors.As(err, &wrong) {
-			c.stop(wrong)
-			return
-		}
-		if !isOutage {
-			isOutage = true
-			c.log.Warn("not connected, trying until it is", "for", what, "reason", err)
-		}
-		// When two nodes use one sidecar, each ends the other's request at once. That is repeated as seldom as a failure.
-		if !since.IsZero() && time.Since(since) > longestPause {
-			pause = firstPause
-		}
-		select {
-		case <-time.After(pause/2 + rand.N(pause/2)):
-		case <-c.context.Done():
-			return
-		}
-		pause = min(2*pause, longestPause)
+		outage = true
 	}
 }
 
-// stop ends all requests, and tells the node once.
+// stop ends all requests and notifies the node once.
 func (c *Client[M]) stop(reason error) {
 	c.stopping.Do(func() {
 		c.cancel()
 		if c.config.Stop == nil {
-			c.log.Error("nothing is sent or received any more", "reason", reason)
+			c.log.Error("stopped sending and receiving", "error", reason)
 			return
 		}
 		// Not on a goroutine that Close waits for.
 		go c.config.Stop(reason)
 	})
+}
+
+// A backoff is an exponentially growing delay with jitter.
+type backoff struct{ delay time.Duration }
+
+func (b *backoff) wait(ctx context.Context) {
+	b.delay = min(max(2*b.delay, minBackoff), maxBackoff)
+	select {
+	case <-time.After(max(minBackoff, b.delay/2+rand.N(b.delay/2))):
+	case <-ctx.Done():
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"path/filepath"
@@ -12,232 +13,257 @@ import (
 	"time"
 )
 
-func TestMessagesKeepTheirOrderInBothDirections(t *testing.T) {
-	sidecar := newFakeSidecar(t)
-	client, raft := start(t, sidecar, nil)
-	sendUntilTaken(t, client, letter{'m', 3, "first"})
-	large := strings.Repeat("x", 1<<20)
-	client.Send([]letter{{'m', 3, "second"}, {'m', 4, large}, {'m', 3, ""}})
-	for _, wanted := range []string{"3 first", "3 second", "4 " + large, "3 "} {
-		expect(t, sidecar.posted, wanted)
-	}
-	sidecar.messages <- framed(letter{'m', 1, "one"}) + framed(letter{'m', 1, "two"})
-	raft.expect(t, "one")
-	raft.expect(t, "two")
+func TestSessionOpensRequestsInOrder(t *testing.T) {
+	f := newFixture(t).start()
+	f.expect(f.requests, "GET /v1/status", "GET /v1/events", "GET /v1/messages?snapshot-data=inline",
+		"GET /v1/messages/snapshots?snapshot-data=inline", "POST /v1/messages")
 }
 
-func TestMessagesPassProposalsThatWaitForALeader(t *testing.T) {
-	sidecar := newFakeSidecar(t)
-	_, raft := start(t, sidecar, nil)
-	sidecar.messages <- framed(letter{'p', 1, "proposal"}) + framed(letter{'m', 1, "vote"})
-	raft.expect(t, "vote")
-	close(raft.leader)
-	raft.expect(t, "proposal")
+func TestMessagesKeepTheirOrder(t *testing.T) {
+	f := connected(t)
+	f.Send([]message{{msgApp, 3, "first"}, {msgApp, 3, largeText}, {msgApp, 3, ""}})
+	f.expect(f.posted, "3 first", "3 1048576 bytes", "3 ")
+	f.messages <- framed(message{msgApp, 1, "one"}) + framed(message{msgHeartbeat, 1, "two"})
+	f.expect(f.steps, "1 one", "1 two")
 }
 
-func TestPeersAreUnreachableWhenTheirMessagesWereInABrokenConnection(t *testing.T) {
-	sidecar := newFakeSidecar(t)
-	client, raft := start(t, sidecar, nil)
-	sendUntilTaken(t, client, letter{'m', 3, "taken"})
-	expect(t, sidecar.posted, "3 taken")
-	drain(raft)
-	sidecar.breakPost()
-	select {
-	case note := <-raft.notes:
-		if note != "unreachable 3" {
-			t.Fatal(note)
-		}
-	case <-time.After(patience):
-		t.Fatal("no report")
-	}
-	sendUntilTaken(t, client, letter{'m', 3, "again"})
-	expect(t, sidecar.posted, "3 again")
-}
-
-func drain(raft *notebook) {
-	for {
-		select {
-		case <-raft.notes:
-		default:
-			return
-		}
-	}
-}
-
-func TestASnapshotEndsOnceHoweverItEnds(t *testing.T) {
-	finish := "id: 1\nevent: snapshot-status\ndata: {\"peer\": \"3\", \"status\": \"finish\"}\n\n"
-	post := func(t *testing.T, client *Client[letter], wanted int) {
-		err := client.SendSnapshot(context.Background(), letter{'s', 3, "snapshot"}, strings.NewReader("contents"))
-		var refused *StatusError
-		if wanted == 202 && err != nil || wanted != 202 && (!errors.As(err, &refused) || refused.Status != wanted) {
-			t.Fatalf("%v, expected status %d", err, wanted)
-		}
-	}
-	for name, test := range map[string]struct {
-		end      func(*testing.T, *fakeSidecar, *Client[letter])
-		received bool
-	}{
-		"as a message, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
-			sendUntilTaken(t, c, letter{'s', 3, "snapshot"})
-			expect(t, p.posted, "3 snapshot")
-			p.events <- finish
-		}, true},
-		"as a message, and the connection breaks": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
-			sendUntilTaken(t, c, letter{'s', 3, "snapshot"})
-			expect(t, p.posted, "3 snapshot")
-			p.breakPost()
-		}, false},
-		"with data, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
-			post(t, c, 202)
-			expect(t, p.snapshots, "3 snapshot")
-			expect(t, p.snapshots, "contents")
-			p.events <- finish
-		}, true},
-		"from a file, and the peer takes it": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
-			if err := c.SendSnapshotFile(context.Background(), letter{'s', 3, "snapshot"}, "a&b.db"); err != nil {
-				t.Fatal(err)
-			}
-			expect(t, p.snapshots, "3 snapshot")
-			expect(t, p.snapshots, "")
-			expect(t, p.snapshots, "file a&b.db")
-			p.events <- finish
-		}, true},
-		"with data, and the sidecar is busy": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
-			p.snapshotStatus = 503
-			post(t, c, 503)
-		}, false},
-		"with data, and the sidecar is started again": {func(t *testing.T, p *fakeSidecar, c *Client[letter]) {
-			post(t, c, 202)
-			p.restart("second")
-		}, false},
+func TestSessionEndsWithAnyRequest(t *testing.T) {
+	for name, end := range map[string]func(*fixture){
+		"events":          func(f *fixture) { f.events <- "" },
+		"missed events":   func(f *fixture) { f.events <- sse("missed", "{}") },
+		"messages":        func(f *fixture) { f.messages <- "" },
+		"lost framing":    func(f *fixture) { f.messages <- word(maxFrameBytes + 1) },
+		"snapshots":       func(f *fixture) { f.largeMessages <- "" },
+		"all connections": func(f *fixture) { f.server.CloseClientConnections() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			sidecar := newFakeSidecar(t)
-			client, raft := start(t, sidecar, nil)
-			sendUntilTaken(t, client, letter{'m', 4, "connected"})
-			expect(t, sidecar.posted, "4 connected")
-			test.end(t, sidecar, client)
-			raft.expect(t, fmt.Sprint("snapshot to 3 received: ", test.received))
-			// A second report would come before that of the next snapshot.
-			sidecar.events <- finish
-			sendUntilTaken(t, client, letter{'m', 4, "connected again"})
-			client.Send([]letter{{'s', 5, "next"}})
-			sidecar.events <- strings.Replace(finish, "3", "5", 1)
-			raft.expect(t, "snapshot to 5 received: true")
+			f := connected(t)
+			f.Send([]message{{msgSnap, 3, "snapshot"}})
+			f.expect(f.posted, "3 snapshot")
+			end(f)
+			f.expect(f.losses, "unreachable 3")
+			f.expect(f.snapshots, "3/0/3 false")
+			f.awaitSession().Send([]message{{msgApp, 3, "again"}})
+			f.expect(f.posted, "3 again")
 		})
 	}
 }
 
-func TestTheRateOfSnapshotsIsSetAndTheirProgressIsTold(t *testing.T) {
-	sidecar := newFakeSidecar(t)
-	told := make(chan string, 2)
-	client, _ := start(t, sidecar, func(config *Config) {
-		config.SnapshotProgress = func(progress SnapshotProgress) { told <- fmt.Sprint(progress) }
-	})
-	if err := client.SetSnapshotRate(context.Background(), 65536); err != nil {
+func TestSessionEndDiscardsBothDirections(t *testing.T) {
+	f := connected(t)
+	f.SetPeers(Peers{URLs: map[uint64][]string{4: {"http://d"}}})
+	f.Send([]message{{msgApp, 4, "old"}})
+	proposal := message{msgProp, 1, "blocked"}
+	f.messages <- framed(proposal) + framed(message{msgProp, 1, "old"}) + enveloped(7, 3, proposal) +
+		enveloped(7, 3, message{msgProp, 1, "old"}) + framed(message{msgHeartbeat, 1, "read"})
+	f.expect(f.steps, "1 read")
+	receive(f, f.bodies, "peers")
+	f.events <- ""
+	f.expect(f.losses, "unreachable 4")
+	f.awaitSession()
+
+	f.statuses <- 200
+	f.statuses <- 200
+	f.Send([]message{{msgApp, 4, "new"}})
+	f.expect(f.posted, "4 new")
+	f.messages <- framed(message{msgProp, 1, "new"})
+	f.expect(f.steps, "1 new")
+	f.messages <- enveloped(7, 3, message{msgProp, 1, "new"})
+	f.expect(f.steps, "1 new in 7 from 3")
+}
+
+func TestSuspensionDiscardsWhatWasInTheSocket(t *testing.T) {
+	f := connected(t)
+	// A second session whose clock last ticked before the suspension.
+	s := &session[message]{Client: f.Client, began: time.Now().Add(-maxSuspension)}
+	s.ctx, s.end = context.WithCancelCause(context.Background())
+	s.read(io.NopCloser(strings.NewReader(framed(message{msgHeartbeat, 1, "old"}))))
+	if cause := context.Cause(s.ctx); cause != errSuspended || len(f.steps) > 0 {
+		t.Fatalf("delivered %d messages, and ended with %v", len(f.steps), cause)
+	}
+}
+
+func TestBlockedProposalDelaysNoOtherMessage(t *testing.T) {
+	f := connected(t)
+	f.messages <- strings.Repeat(framed(message{msgProp, 1, "blocked" + largeText}), 40) + framed(message{msgHeartbeat, 1, "vote"})
+	f.expect(f.steps, "1 vote")
+	f.await(f.logged, "dropped a received proposal")
+	close(f.unblock)
+	f.expect(f.steps, "1 1048583 bytes")
+}
+
+func TestInvalidMessageFailsAlone(t *testing.T) {
+	f := connected(t)
+	f.messages <- framed(message{msgApp, 1, "undecodable"}) + framed(message{msgApp, 1, "next"})
+	f.expect(f.steps, "1 next")
+	f.await(f.logged, "cannot decode")
+	f.Send([]message{{msgApp, 3, "unencodable"}, {msgApp, 3, "next"}})
+	f.expect(f.posted, "3 next")
+	f.expect(f.losses, "unreachable 3")
+	f.events <- sse("message-dropped", `{"reason": "too_large", "error": "above the limit"}`)
+	f.await(f.logged, "above the limit")
+}
+
+func TestDropsAreReported(t *testing.T) {
+	f := connected(t)
+	f.reading.Lock()
+	defer f.reading.Unlock()
+	for f.Dropped() == 0 {
+		f.Send([]message{{msgApp, 3, largeText}})
+	}
+	f.expect(f.losses, "unreachable 3")
+	f.await(f.logged, "MaxInflightBytes")
+	for before := f.Dropped(); f.Dropped() == before; {
+		f.SendGroups([]Envelope[message]{{7, 11, message{msgApp, 3, largeText}}})
+	}
+	f.await(f.losses, "dropped in 7 to 11")
+}
+
+func TestMessagesAreDroppedWithoutSidecar(t *testing.T) {
+	f := newFixture(t)
+	f.server.Close()
+	f.start().Send([]message{{msgApp, 3, ""}, {msgSnap, 4, ""}, {msgSnap, 4, largeText}})
+	f.expect(f.losses, "unreachable 3")
+	f.expect(f.snapshots, "4/0/4 false", "4/0/4 false")
+	result := f.SetPeers(Peers{})
+	f.Close()
+	if err := receive(f, result, "result"); !errors.Is(err, ErrClosed) {
 		t.Fatal(err)
 	}
-	expect(t, sidecar.snapshots, `{"bytesPerSecond":65536}`)
-	sidecar.events <- "event: snapshot-receiving\ndata: " + `{"id":"b-7-9","peer":"b","phase":"resuming","bytes":5,"totalBytes":20,` +
-		`"bytesPerSecond":10,"remainingSeconds":1.5,"retries":{"damaged":2},"lastError":"a bit"}` + "\n\n"
-	sidecar.events <- "event: snapshot-progress\ndata: " + `{"id":"b-7-9","peer":"b","state":"failed","bytes":5,"error":"full"}` + "\n\n"
-	expect(t, told, "{false 11 0 b-7-9 resuming 5 20 10 1.5s map[damaged:2] a bit}")
-	expect(t, told, "{true 11 0 b-7-9 failed 5 0 0 0s map[] full}")
+}
+
+func TestPeersAreRetriedAndDelayOnlyMessagesToNewMembers(t *testing.T) {
+	f := connected(t)
+	result := f.SetPeers(Peers{URLs: map[uint64][]string{3: {"http://c"}, 31: {"http://d"}}, Removed: []uint64{1}})
+	f.Send([]message{{msgHeartbeat, 31, "new"}, {msgSnap, 31, largeText}})
+	body := `{"peers":{"1f":{"urls":["http://d"]},"3":{"urls":["http://c"]}},"removed":["1"]}`
+	for _, status := range []int{500, 401, 200} {
+		f.expect(f.bodies, body)
+		f.Send([]message{{msgApp, 3, "known"}})
+		f.expect(f.posted, "3 known")
+		f.statuses <- status
+	}
+	if err := receive(f, result, "result"); err != nil {
+		t.Fatal(err)
+	}
+	f.await(f.posted, "31 ")
+	f.await(f.posted, "31 ")
+	f.events <- ""
+	f.expect(f.bodies, body)
+}
+
+func TestInvalidPeersYieldAnErrorAndThePreviousSetApplies(t *testing.T) {
+	f := connected(t)
+	valid := f.SetPeers(Peers{Removed: []uint64{5}})
+	f.await(f.bodies, `"5"`)
+	invalid := f.SetPeers(Peers{URLs: map[uint64][]string{4: {"nonsense"}}})
+	f.Send([]message{{msgApp, 4, "released"}})
+	f.statuses <- 503
+	f.await(f.bodies, "nonsense")
+	f.statuses <- 400
+	if err := receive(f, invalid, "error"); !hasStatus(err, 400) {
+		t.Fatal(err)
+	}
+	f.expect(f.posted, "4 released")
+	f.await(f.bodies, `"5"`)
+	f.statuses <- 200
+	if err := receive(f, valid, "result"); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestDrainingIsReported(t *testing.T) {
-	sidecar := newFakeSidecar(t)
 	events := make(chan string, 1)
-	start(t, sidecar, func(config *Config) { config.Draining = func() { events <- "draining" } })
-	sidecar.events <- "event: draining\ndata: {\"graceSeconds\":5.0}\n\n"
-	expect(t, events, "draining")
+	f := connected(t, func(c *Config) { c.Draining = func() { events <- "draining" } })
+	f.events <- sse("draining", `{"graceSeconds": 5.0}`)
+	f.expect(events, "draining")
 }
 
-func TestPeersAreSetAgainWhenTheSidecarWasStartedAgain(t *testing.T) {
-	sidecar := newFakeSidecar(t)
-	client, _ := start(t, sidecar, nil)
-	sendUntilTaken(t, client, letter{'m', 3, "connected"})
-	wanted := `{"peers":{"1f":{"urls":["http://127.0.0.1:1"]}},"removed":["4"]}`
-	peers := Peers{URLs: map[uint64][]string{1: {"http://127.0.0.1:2"}, 31: {"http://127.0.0.1:1"}}, Removed: []uint64{4}}
-	client.SetPeers(peers)
-	expect(t, sidecar.peers, wanted)
-	sidecar.restart("second")
-	expect(t, sidecar.peers, wanted)
+func TestNodeIsStoppedWhenRemoved(t *testing.T) {
+	stopped := make(chan string, 2)
+	f := connected(t, func(c *Config) { c.Stop = func(err error) { stopped <- err.Error() } })
+	f.events <- sse("member-removed", `{"toldBy": "3", "reason": "gone"}`)
+	f.expect(stopped, "this member was removed from the cluster, as reported by member 3: gone")
 }
 
-func TestTheNodeIsToldToStop(t *testing.T) {
-	for name, test := range map[string]struct {
-		change func(*Config)
-		event  string
-		wanted string
-	}{
-		"removed": {nil, "id: 1\nevent: member-removed\ndata: {\"toldBy\": \"3\", \"reason\": \"gone\"}\n\n",
-			"this member has been removed from the cluster, as member 3 says: gone"},
-		"another member's sidecar": {func(c *Config) { c.Member = 5 }, "",
-			" is that of member 1 in cluster 2: expected member 5 in cluster 2"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			sidecar := newFakeSidecar(t)
-			stopped := make(chan error, 2)
-			client, _ := start(t, sidecar, func(c *Config) {
-				c.Stop = func(err error) { stopped <- err }
-				if test.change != nil {
-					test.change(c)
-				}
-			})
-			if test.event != "" {
-				sidecar.events <- test.event
-			} else {
-				client.SetPeers(Peers{})
-			}
-			select {
-			case err := <-stopped:
-				if !strings.HasSuffix(err.Error(), test.wanted) {
-					t.Fatal(err)
-				}
-			case <-time.After(patience):
-				t.Fatal("not told")
-			}
-			client.Close()
-			if len(stopped) > 0 {
-				t.Fatal("told twice")
-			}
-			if len(sidecar.peers) > 0 {
-				t.Fatal("peers were given to a sidecar that is not the node's own")
-			}
-		})
+func TestNodeIsStoppedWhenSidecarBelongsToAnotherMember(t *testing.T) {
+	stopped := make(chan string, 2)
+	f := newFixture(t).start(func(c *Config) { c.Member, c.Stop = 5, func(err error) { stopped <- err.Error() } })
+	f.SetPeers(Peers{})
+	f.await(stopped, "belongs to member 1 in cluster 2, not to member 5 in cluster 2")
+	f.Close()
+	if f.expect(f.requests, "GET /v1/status"); len(f.requests) > 0 {
+		t.Fatal("unexpected request ", <-f.requests)
 	}
 }
 
-func TestAnAddressCanBeAUnixSocketAndNeedAToken(t *testing.T) {
-	sidecar := newFakeSidecar(t)
+func TestUnixSocketAndToken(t *testing.T) {
+	f := newFixture(t)
 	path := filepath.Join(t.TempDir(), "s")
 	listener, err := net.Listen("unix", path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := &http.Server{ConnContext: sidecar.Config.ConnContext, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer secret" {
 			http.Error(w, `{"error": "no token"}`, http.StatusUnauthorized)
 			return
 		}
-		sidecar.Config.Handler.ServeHTTP(w, r)
+		f.ServeHTTP(w, r)
 	})}
 	go server.Serve(listener)
 	defer server.Close()
-	client, _ := start(t, sidecar, func(c *Config) {
-		c.URL = "unix:" + path
-		c.Token = func() (string, error) { return "secret\n", nil }
-	})
-	sendUntilTaken(t, client, letter{'m', 3, "hello"})
-	expect(t, sidecar.posted, "3 hello")
+	f.start(func(c *Config) { c.URL, c.Token = "unix:"+path, func() (string, error) { return "secret\n", nil } })
+	f.awaitSession().Send([]message{{msgApp, 3, "hello"}})
+	f.expect(f.posted, "3 hello")
 }
 
-func TestAnAddressOfAnotherFormIsRefused(t *testing.T) {
+func TestInvalidURLIsRejected(t *testing.T) {
 	for _, address := range []string{"", "127.0.0.1:2381", "ftp://a:1", "http://", "http://a:1/v1", "unix:relative"} {
-		_, err := Start(Config{URL: address}, letters{}, &notebook{})
+		_, err := Start[message](Config{URL: address}, testCodec{}, nil)
 		if err == nil || !strings.Contains(err.Error(), "expected http(s)://HOST:PORT or unix:/PATH") {
 			t.Errorf("%q: %v", address, err)
 		}
+	}
+}
+
+func TestUrgentMessagesOvertakeAFullQueue(t *testing.T) {
+	for _, group := range []uint64{0, 7} {
+		t.Run(fmt.Sprint("group ", group), func(t *testing.T) {
+			q := newSendQueue()
+			entries := encoded(message{msgApp, 3, largeText})
+			for member := range uint64(3) {
+				for offer(q, route{member, group}, entries) == nil {
+				}
+			}
+			heartbeat := frame{route: route{1, group}, message: encoded(message{msgHeartbeat, 1, ""})}
+			if offer(q, heartbeat.route, heartbeat.message) != nil {
+				t.Fatal("the heartbeat was dropped")
+			}
+			wanted, _ := io.ReadAll(heartbeat.reader())
+			expectWritten(t, q, string(wanted))
+		})
+	}
+}
+
+func encoded(m message) []byte {
+	data, _ := testCodec{}.Marshal(m)
+	return data
+}
+
+func offer(q *sendQueue, to route, message []byte) []frame {
+	dropped, _ := q.offer([]frame{{route: to, message: message}})
+	return dropped
+}
+
+func expectWritten(t *testing.T, q *sendQueue, wanted string) {
+	t.Helper()
+	// The odd size splits headers too.
+	written := make([]byte, len(wanted))
+	for from := 0; from < len(written); from += 13 {
+		io.ReadFull(q, written[from:min(from+13, len(written))])
+	}
+	if string(written) != wanted {
+		t.Fatal("other frames were written first")
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// A conn tells when it has ended. net/http notices that at once, but a request ends only when its body does, and a body that
-// waits for the next message may wait for long.
+// A conn reports when it is closed. net/http notices a lost connection at once, but does not end the request while its body is
+// blocked in Read.
 type conn struct {
 	net.Conn
 	isClosed atomic.Bool

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,250 +15,274 @@ import (
 	"time"
 )
 
-const patience = 30 * time.Second
+const (
+	timeout      = 30 * time.Second
+	msgHeartbeat = 8
+	fieldTo      = 2
+	fieldContext = 12
+)
 
-// A letter is the message of a Raft library that has only three kinds: 'p' for proposals, 's' for snapshots, and others.
-type letter struct {
-	kind byte
-	to   uint64
-	text string
+var largeText = strings.Repeat("x", 1<<20)
+
+// A message is a raftpb.Message with a type, a recipient and a text as its context.
+type message struct {
+	kind, to uint64
+	text     string
 }
 
-type letters struct{}
-
-func (letters) Marshal(l letter) ([]byte, error) {
-	return append([]byte{l.kind, byte(l.to)}, l.text...), nil
-}
-
-func (letters) Unmarshal(data []byte) (letter, error) {
-	if len(data) < 2 {
-		return letter{}, errors.New("too short")
+// String abbreviates long texts.
+func (m message) String() string {
+	if len(m.text) > 100 {
+		return fmt.Sprint(m.to, " ", len(m.text), " bytes")
 	}
-	return letter{data[0], uint64(data[1]), string(data[2:])}, nil
+	return fmt.Sprint(m.to, " ", m.text)
 }
 
-func (letters) Describe(l letter) Description {
-	return Description{To: l.to, IsProposal: l.kind == 'p', IsSnapshot: l.kind == 's'}
+// testCodec cannot encode the text "unencodable" or decode "undecodable". Each MsgSnap has term 7 and index 9.
+type testCodec struct{ beforeMarshal, beforeUnmarshal func(message) }
+
+func (c testCodec) Marshal(m message) ([]byte, error) {
+	if c.beforeMarshal != nil {
+		c.beforeMarshal(m)
+	}
+	if m.text == "unencodable" {
+		return nil, errors.New("unencodable")
+	}
+	data := []byte{fieldTo << 3, byte(m.to), fieldType << 3, byte(m.kind)}
+	if m.kind == msgSnap {
+		data = append(data, fieldSnapshot<<3|2, 6, fieldMetadata<<3|2, 4, fieldIndex<<3, 9, fieldTerm<<3, 7)
+	}
+	return append(binary.AppendUvarint(append(data, fieldContext<<3|2), uint64(len(m.text))), m.text...), nil
 }
 
-// A notebook is a Raft that writes down what it is told. Proposals wait until there is a leader.
-type notebook struct {
-	leader chan struct{}
-	notes  chan string
+func (c testCodec) Unmarshal(data []byte) (message, error) {
+	to, _ := findField(data, fieldTo)
+	_, text := findField(data, fieldContext)
+	m := message{typeOf(data), to, string(text)}
+	if c.beforeUnmarshal != nil {
+		c.beforeUnmarshal(m)
+	}
+	if m.text == "undecodable" {
+		return m, errors.New("undecodable")
+	}
+	return m, nil
 }
 
-func (n *notebook) Step(ctx context.Context, l letter) error {
-	if l.kind == 'p' {
+func (testCodec) Describe(m message) Description {
+	if m.kind == msgSnap {
+		return Description{To: m.to, SnapshotBytes: len(m.text)}
+	}
+	return Description{To: m.to}
+}
+
+func framed(m message) string {
+	data, _ := testCodec{}.Marshal(m)
+	return string(frame{message: data}.appendHeader(nil)) + string(data)
+}
+
+func enveloped(group, member uint64, m message) string {
+	return "ENVELOPE" + word(group) + word(member) + framed(m)
+}
+
+func word(value uint64) string { return string(binary.BigEndian.AppendUint64(nil, value)) }
+
+// A recorder is a node that records its calls. Step blocks on a text that begins with "blocked" until unblock is closed.
+type recorder struct {
+	unblock          chan struct{}
+	steps, snapshots chan string
+	losses           chan string
+}
+
+func (r *recorder) Step(ctx context.Context, e Envelope[message]) error {
+	if strings.HasPrefix(e.Message.text, "blocked") {
 		select {
-		case <-n.leader:
+		case <-r.unblock:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	n.notes <- l.text
+	text := e.Message.String()
+	if e.Group != 0 {
+		text += fmt.Sprint(" in ", e.Group, " from ", e.Member)
+	}
+	if bytes, ok := SeparateData(ctx); ok {
+		text += fmt.Sprint(" with ", bytes, " separate bytes")
+	}
+	r.steps <- text
 	return nil
 }
 
-func (n *notebook) ReportUnreachable(peer uint64) { n.notes <- fmt.Sprint("unreachable ", peer) }
+func (r *recorder) ReportUnreachable(member uint64) { r.losses <- fmt.Sprint("unreachable ", member) }
 
-func (n *notebook) ReportSnapshot(peer uint64, received bool) {
-	n.notes <- fmt.Sprint("snapshot to ", peer, " received: ", received)
+func (r *recorder) ReportDropped(member, group uint64) {
+	r.losses <- fmt.Sprint("dropped in ", group, " to ", member)
 }
 
-// expect waits for a note, and passes over those that may come at any time.
-func (n *notebook) expect(t *testing.T, wanted string) {
-	t.Helper()
-	deadline := time.After(patience)
-	for {
-		select {
-		case note := <-n.notes:
-			if note == wanted {
-				return
-			}
-			if !strings.HasPrefix(note, "unreachable") {
-				t.Fatalf("%q, expected %q", note, wanted)
-			}
-		case <-deadline:
-			t.Fatalf("no %q", wanted)
-		}
-	}
+func (r *recorder) ReportSnapshot(member, group, replica uint64, received bool) {
+	r.snapshots <- fmt.Sprint(member, "/", group, "/", replica, " ", received)
 }
 
-// A fake sidecar is that of member 1 in cluster 2. The test decides what it does.
-type fakeSidecar struct {
-	*httptest.Server
-	// Frames that were posted, as "to text".
-	posted chan string
-	// What the node is sent, as text/event-stream and as frames.
-	events, messages chan string
-	// The bodies of PUT /v1/peers.
-	peers     chan string
-	snapshots chan string
+// A fixture is a client, its node, and a scripted sidecar of member 1 in cluster 2 that has peer 3.
+type fixture struct {
+	*testing.T
+	*recorder
+	*Client[message]
+	server *httptest.Server
+	codec  testCodec
 
-	mutex sync.Mutex
-	run   string
-	// The status to return instead of 202 for a posted snapshot.
-	snapshotStatus int
-	// The connection of the present POST /v1/messages.
-	post net.Conn
+	// What the client sent: request lines, frames, the bodies of other requests, and log lines.
+	requests, posted, bodies, logged chan string
+	// What the sidecar writes to each response. An empty string ends the response.
+	events, messages, largeMessages chan string
+	// The status of each PUT /v1/peers and POST /v1/snapshots, which waits for it.
+	statuses chan int
+	// While this is locked, POST /v1/messages is not read.
+	reading sync.RWMutex
 }
 
-type connKey struct{}
-
-func newFakeSidecar(t *testing.T) *fakeSidecar {
-	p := &fakeSidecar{posted: make(chan string, 100), events: make(chan string, 100), messages: make(chan string, 100),
-		peers: make(chan string, 100), snapshots: make(chan string, 100), run: "first", snapshotStatus: 202}
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
-		io.WriteString(w, `{"member": "1", "cluster": "2"}`)
-	})
-	mux.HandleFunc("GET /v1/events", func(w http.ResponseWriter, r *http.Request) {
-		p.mutex.Lock()
-		fmt.Fprintf(w, "id: %s-0\nevent: run\ndata: {\"run\": \"%s\"}\n\n", p.run, p.run)
-		p.mutex.Unlock()
-		pass(w, r, p.events)
-	})
-	mux.HandleFunc("GET /v1/messages", func(w http.ResponseWriter, r *http.Request) { pass(w, r, p.messages) })
-	mux.HandleFunc("POST /v1/messages", func(_ http.ResponseWriter, r *http.Request) {
-		p.mutex.Lock()
-		p.post = r.Context().Value(connKey{}).(net.Conn)
-		p.mutex.Unlock()
-		p.read(r.Body, p.posted)
-	})
-	mux.HandleFunc("PUT /v1/peers", func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		p.peers <- string(body)
-	})
-	mux.HandleFunc("POST /v1/snapshots", func(w http.ResponseWriter, r *http.Request) {
-		p.read(r.Body, p.snapshots)
-		if name := r.URL.Query().Get("file"); name != "" {
-			p.snapshots <- "file " + name
-		}
-		w.WriteHeader(p.snapshotStatus)
-	})
-	mux.HandleFunc("PUT /v1/snapshot-rate", func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		p.snapshots <- string(body)
-	})
-	p.Server = httptest.NewUnstartedServer(mux)
-	p.Config.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
-		return context.WithValue(ctx, connKey{}, conn)
-	}
-	p.Start()
+func newFixture(t *testing.T) *fixture {
+	lines := func() chan string { return make(chan string, 10_000) }
+	f := &fixture{T: t, recorder: &recorder{make(chan struct{}), lines(), lines(), lines()}, statuses: make(chan int, 10),
+		requests: lines(), posted: lines(), bodies: lines(), logged: lines(),
+		events: lines(), messages: lines(), largeMessages: lines()}
+	f.server = httptest.NewServer(f)
 	t.Cleanup(func() {
-		p.CloseClientConnections()
-		p.Close()
+		f.server.CloseClientConnections()
+		f.server.Close()
 	})
-	return p
+	return f
 }
 
-// pass writes each text at once, and ends with an empty one.
-func pass(w http.ResponseWriter, r *http.Request, texts chan string) {
-	flusher := w.(http.Flusher)
-	flusher.Flush()
+// connected returns a fixture whose client has a session.
+func connected(t *testing.T, changes ...func(*Config)) *fixture {
+	return newFixture(t).start(changes...).awaitSession()
+}
+
+func (f *fixture) start(changes ...func(*Config)) *fixture {
+	config := Config{URL: f.server.URL, Member: 1, Cluster: 2, Log: slog.New(slog.NewTextHandler(f, nil))}
+	for _, change := range changes {
+		change(&config)
+	}
+	var err error
+	if f.Client, err = StartGroups(config, f.codec, f.recorder); err != nil {
+		f.Fatal(err)
+	}
+	f.Cleanup(f.Close)
+	return f
+}
+
+func (f *fixture) awaitSession() *fixture {
+	f.Helper()
+	f.await(f.requests, "POST /v1/messages")
+	return f
+}
+
+// Write receives the client's log.
+func (f *fixture) Write(line []byte) (int, error) {
+	f.Log(strings.TrimSpace(string(line)))
+	f.logged <- string(line)
+	return len(line), nil
+}
+
+func (f *fixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	f.requests <- r.Method + " " + r.URL.RequestURI()
+	switch r.Method + " " + r.URL.Path {
+	case "GET /v1/status":
+		io.WriteString(w, `{"member": "1", "cluster": "2", "peers": [{"id": "3"}]}`)
+	case "GET /v1/events":
+		io.WriteString(w, sse("run", "{}"))
+		stream(w, r, f.events)
+	case "GET /v1/messages":
+		stream(w, r, f.messages)
+	case "GET /v1/messages/snapshots":
+		stream(w, r, f.largeMessages)
+	case "POST /v1/messages":
+		fmt.Fprintf(w, `{"accepted": %d, "dropped": 0}`, f.readFrames(r.Body))
+	case "PUT /v1/peers", "POST /v1/snapshots":
+		body, _ := io.ReadAll(r.Body)
+		f.bodies <- string(body)
+		select {
+		case status := <-f.statuses:
+			w.WriteHeader(status)
+		case <-r.Context().Done():
+		}
+	default:
+		body, _ := io.ReadAll(r.Body)
+		f.bodies <- string(body)
+		io.WriteString(w, "data")
+	}
+}
+
+func sse(name, data string) string { return "event: " + name + "\ndata: " + data + "\n\n" }
+
+func stream(w http.ResponseWriter, r *http.Request, texts chan string) {
 	for {
+		w.(http.Flusher).Flush()
 		select {
 		case text := <-texts:
 			if text == "" {
 				return
 			}
 			io.WriteString(w, text)
-			flusher.Flush()
 		case <-r.Context().Done():
 			return
 		}
 	}
 }
 
-// read takes a frame, or several, and what follows them up to the end of the body.
-func (p *fakeSidecar) read(body io.Reader, into chan string) {
-	for {
+// readFrames counts all messages except those whose text begins with "uncounted".
+func (f *fixture) readFrames(body io.Reader) (count int) {
+	for prefix := ""; ; {
 		var length uint64
+		var marked struct{ Group, Member uint64 }
 		if binary.Read(body, binary.BigEndian, &length) != nil {
-			return
+			return count
 		}
-		if length == envelopeMarker {
-			var header struct{ Group, Member uint64 }
-			if binary.Read(body, binary.BigEndian, &header) == nil {
-				into <- fmt.Sprint("group ", header.Group, " member ", header.Member)
+		f.reading.RLock()
+		f.reading.RUnlock()
+		if length == envelopeMarker || length == overflowMarker {
+			binary.Read(body, binary.BigEndian, &marked)
+			if prefix = fmt.Sprint("group ", marked.Group, " member ", marked.Member, ": "); length == overflowMarker {
+				f.posted <- prefix + "overflow"
+				prefix = ""
 			}
 			continue
 		}
 		data := make([]byte, length)
 		if _, err := io.ReadFull(body, data); err != nil {
-			return
+			return count
 		}
-		l, _ := letters{}.Unmarshal(data)
-		into <- fmt.Sprint(l.to, " ", l.text)
-		if l.kind == 's' && into == p.snapshots {
-			rest, _ := io.ReadAll(body)
-			into <- string(rest)
-			return
+		m, _ := testCodec{}.Unmarshal(data)
+		f.posted <- prefix + m.String()
+		if prefix = ""; !strings.HasPrefix(m.text, "uncounted") {
+			count++
 		}
 	}
 }
 
-func (p *fakeSidecar) breakPost() {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	p.post.Close()
-}
-
-// restart ends the events, and begins them anew as those of another run.
-func (p *fakeSidecar) restart(run string) {
-	p.mutex.Lock()
-	p.run = run
-	p.mutex.Unlock()
-	p.events <- ""
-}
-
-func framed(l letter) string {
-	data, _ := letters{}.Marshal(l)
-	return string(binary.BigEndian.AppendUint64(nil, uint64(len(data)))) + string(data)
-}
-
-func start(t *testing.T, p *fakeSidecar, change func(*Config)) (*Client[letter], *notebook) {
-	raft := &notebook{leader: make(chan struct{}), notes: make(chan string, 1000)}
-	config := Config{URL: p.URL, Member: 1, Cluster: 2, Log: slog.New(slog.NewTextHandler(testOutput{t}, nil))}
-	if change != nil {
-		change(&config)
-	}
-	client, err := Start(config, letters{}, raft)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
-	return client, raft
-}
-
-type testOutput struct{ t *testing.T }
-
-func (o testOutput) Write(line []byte) (int, error) {
-	o.t.Log(strings.TrimSpace(string(line)))
-	return len(line), nil
-}
-
-func expect(t *testing.T, from chan string, wanted string) {
-	t.Helper()
+func receive[T any](f *fixture, from <-chan T, what string) (value T) {
+	f.Helper()
 	select {
-	case got := <-from:
-		if got != wanted {
-			t.Fatalf("%q, expected %q", got, wanted)
+	case value = <-from:
+	case <-time.After(timeout):
+		f.Fatalf("timed out waiting for %q", what)
+	}
+	return value
+}
+
+// expect checks the next lines.
+func (f *fixture) expect(from chan string, lines ...string) {
+	f.Helper()
+	for _, wanted := range lines {
+		if got := receive(f, from, wanted); got != wanted {
+			f.Fatalf("got %q, want %q", got, wanted)
 		}
-	case <-time.After(patience):
-		t.Fatalf("no %q", wanted)
 	}
 }
 
-// sendUntilTaken sends until a letter is not dropped, since the client may not be connected yet.
-func sendUntilTaken(t *testing.T, client *Client[letter], l letter) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		before := client.Dropped()
-		client.Send([]letter{l})
-		if client.Dropped() == before {
-			return
-		}
+// await skips lines until one contains the text.
+func (f *fixture) await(from chan string, text string) {
+	f.Helper()
+	for !strings.Contains(receive(f, from, text), text) {
 	}
-	t.Fatal("every message is dropped")
 }

@@ -1,95 +1,211 @@
 package sidecar
 
 import (
-	"errors"
+	"context"
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"sync"
-	"time"
 )
 
-// Peers are the other members of the cluster, as the node's Raft knows them.
+// Bounds the fallback sets of a node that keeps changing its peers while the sidecar is down.
+const maxPeerSets = 8
+
+// Peers are the members of the cluster, as the node's Raft knows them. Both fields may include the local member.
 type Peers struct {
-	// URLs has the peer URLs of each member by its ID. The node's own member may be among them.
+	// URLs contains the peer URLs of each member, by ID.
 	URLs map[uint64][]string
-	// Removed has the IDs of former members. The sidecar tells them to stop.
+	// Removed contains the IDs of former members. The sidecar tells them to stop.
 	Removed []uint64
 }
 
-// SetPeers replaces the peers of the sidecar, now or as soon as there is one, and again when it was started again. Peers that stay
-// the same keep their connections. It does not block. If the sidecar refuses the peers, for example because a URL is wrong, the log
-// has an error.
-func (c *Client[M]) SetPeers(those Peers) {
-	document := &peersDocument{Peers: map[hexID]peerDocument{}, Removed: []hexID{}}
-	for id, urls := range those.URLs {
+// SetPeers sets the peers that the sidecar should have. It does not block. The client retries until the sidecar has them, and
+// sets them again after every reconnect. Messages to a new peer wait until then. Unchanged peers keep their connections.
+//
+// The channel yields one value, which the caller may ignore: nil when the sidecar has accepted the set or a later one has
+// replaced it; a StatusError if the set is invalid, in which case the previous set applies; or ErrClosed.
+func (c *Client[M]) SetPeers(peers Peers) <-chan error {
+	set := &peerSet{Peers: map[hexID]peerDocument{}, Removed: []hexID{}, result: make(chan error, 1)}
+	for id, urls := range peers.URLs {
 		if id != c.config.Member {
-			document.Peers[hexID(id)] = peerDocument{URLs: urls}
+			set.Peers[hexID(id)] = peerDocument{URLs: slices.Clone(urls)}
 		}
 	}
-	for _, id := range those.Removed {
-		document.Removed = append(document.Removed, hexID(id))
+	for _, id := range peers.Removed {
+		set.Removed = append(set.Removed, hexID(id))
 	}
-	c.peers.mutex.Lock()
-	c.peers.wanted = document
-	c.peers.mutex.Unlock()
-	c.peers.change()
+	result := set.result
+	c.peers.push(set)
+	return result
 }
 
-type peersDocument struct {
+type members = map[uint64]struct{}
+
+// A peerSet is the body of PUT /v1/peers.
+type peerSet struct {
 	Peers   map[hexID]peerDocument `json:"peers"`
 	Removed []hexID                `json:"removed"`
+	// Nil once resolved. Guarded by the mutex of peerState.
+	result chan error
 }
 
 type peerDocument struct {
 	URLs []string `json:"urls"`
 }
 
-type peers struct {
-	mutex  sync.Mutex
-	wanted *peersDocument
-	// Has something while the sidecar may not have the wanted ones.
+func (s *peerSet) resolve(err error) {
+	if s.result != nil {
+		s.result <- err
+		s.result = nil
+	}
+}
+
+func (s *peerSet) members() members {
+	ids := members{}
+	for id := range s.Peers {
+		ids[uint64(id)] = struct{}{}
+	}
+	return ids
+}
+
+// peerState compares the desired peers with those of the sidecar, and holds back messages to the difference.
+type peerState struct {
+	mutex sync.Mutex
+	// The last set is the desired one. The earlier ones are fallbacks in case it is invalid.
+	sets   []*peerSet
+	closed bool
+	// Closed and replaced on every change.
 	changed chan struct{}
+
+	// The state of the current session.
+	queue *sendQueue
+	// The members that the sidecar certainly has, and the desired ones that it may lack.
+	known, missing members
+	acknowledged   *peerSet
 }
 
-// change lets the sidecar be told the peers, if any were set.
-func (p *peers) change() {
-	select {
-	case p.changed <- struct{}{}:
-	default:
+func (p *peerState) update(change func()) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	change()
+	p.missing = nil
+	if len(p.sets) > 0 {
+		p.missing = p.sets[len(p.sets)-1].members()
+		maps.DeleteFunc(p.missing, func(id uint64, _ struct{}) bool { _, ok := p.known[id]; return ok })
 	}
+	if p.queue != nil {
+		p.queue.hold(p.missing)
+	}
+	close(p.changed)
+	p.changed = make(chan struct{})
 }
 
-// tellPeers gives the sidecar the newest peers, one request at a time, so that none passes another.
-func (c *Client[M]) tellPeers() {
-	// Until then the sidecar may be that of another member.
-	select {
-	case <-c.events.began:
-	case <-c.context.Done():
-		return
-	}
+// await waits for a condition, which it evaluates under the lock.
+func (p *peerState) await(ctx context.Context, condition func() bool) error {
 	for {
+		p.mutex.Lock()
+		ok, changed := condition(), p.changed
+		p.mutex.Unlock()
+		if ok {
+			return ctx.Err()
+		}
 		select {
-		case <-c.peers.changed:
-		case <-c.context.Done():
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// awaitMember waits while a desired member is not known to the sidecar.
+func (p *peerState) awaitMember(ctx context.Context, member uint64) error {
+	return p.await(ctx, func() bool { _, isMissing := p.missing[member]; return !isMissing })
+}
+
+func (p *peerState) push(set *peerSet) {
+	p.update(func() {
+		if p.closed {
+			set.resolve(ErrClosed)
 			return
 		}
-		c.peers.mutex.Lock()
-		wanted := c.peers.wanted
-		c.peers.mutex.Unlock()
-		if wanted == nil {
-			continue
+		if p.sets = append(p.sets, set); len(p.sets) > maxPeerSets {
+			p.sets[1].resolve(nil)
+			p.sets = slices.Delete(p.sets, 1, 2)
 		}
-		err := c.api.ask(c.context, http.MethodPut, "/v1/peers", wanted, nil)
-		if err == nil || c.context.Err() != nil {
-			continue
+	})
+}
+
+func (p *peerState) attach(queue *sendQueue, known members) {
+	p.update(func() { p.queue, p.known, p.acknowledged = queue, known, nil })
+}
+
+func (p *peerState) detach() { p.attach(nil, nil) }
+
+func (p *peerState) close() {
+	p.update(func() {
+		p.closed = true
+		for _, set := range p.sets {
+			set.resolve(ErrClosed)
 		}
-		if errors.As(err, new(*StatusError)) {
-			c.log.Error("the sidecar does not take the peers", "reason", err)
-			continue
+	})
+}
+
+// begin is called before a set is sent. From then on, the sidecar may have forgotten the members that the set omits. It returns
+// the members that were known before.
+func (p *peerState) begin(set *peerSet) (before members) {
+	p.update(func() {
+		before, p.known, p.acknowledged = p.known, maps.Clone(p.known), nil
+		maps.DeleteFunc(p.known, func(id uint64, _ struct{}) bool { _, ok := set.Peers[hexID(id)]; return !ok })
+	})
+	return before
+}
+
+func (p *peerState) accept(set *peerSet) {
+	p.update(func() {
+		p.known, p.acknowledged = set.members(), set
+		if position := slices.Index(p.sets, set); position >= 0 {
+			for _, replaced := range p.sets[:position+1] {
+				replaced.resolve(nil)
+			}
+			p.sets = slices.Delete(p.sets, 0, position)
 		}
-		select {
-		case <-time.After(longestPause):
-			c.peers.change()
-		case <-c.context.Done():
+	})
+}
+
+func (p *peerState) reject(set *peerSet, known members, err error) {
+	p.update(func() {
+		set.resolve(err)
+		p.known, p.sets = known, slices.DeleteFunc(p.sets, func(each *peerSet) bool { return each == set })
+	})
+}
+
+// updatePeers sends the desired set whenever the sidecar may lack it, one request at a time.
+func (s *session[M]) updatePeers() error {
+	p := &s.peers
+	for retry := (backoff{}); ; {
+		var set *peerSet
+		if err := p.await(s.ctx, func() bool {
+			if len(p.sets) == 0 {
+				return false
+			}
+			set = p.sets[len(p.sets)-1]
+			return set != p.acknowledged
+		}); err != nil {
+			return err
+		}
+		known := p.begin(set)
+		switch err := s.api.call(s.ctx, http.MethodPut, "/v1/peers", set, nil); {
+		case err == nil:
+			p.accept(set)
+			retry = backoff{}
+		case hasStatus(err, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge,
+			http.StatusUnsupportedMediaType):
+			s.log.Error("failed to update peers: the set is invalid", "error", err)
+			p.reject(set, known, fmt.Errorf("invalid peers: %w", err))
+		case s.ctx.Err() == nil:
+			s.log.warn("failed to update peers; retrying", "error", err)
+			retry.wait(s.ctx)
 		}
 	}
 }

@@ -6,135 +6,190 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"sync"
-	"time"
 )
 
 const (
-	readBytes = 64 << 10
-	// The largest message that a sidecar can have.
-	maxMessageBytes = 512 << 20
-	// A larger buffer is not kept for the next message.
-	maxKeptBytes = 1 << 20
-	warnInterval = 5 * time.Second
+	bufferBytes = 64 << 10
+	// Large snapshots of groups that may wait for Raft. They do not count against the backlog's byte limit.
+	maxReceivedSnapshots = 4
 )
 
-// receive is one GET of all messages, until the sidecar ends it.
-func (c *Client[M]) receive(ctx context.Context, connected func()) error {
-	if err := c.checkIdentity(ctx); err != nil {
-		return err
-	}
-	response, err := c.api.do(ctx, http.MethodGet, messagesPath, nil)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	connected()
-	in := bufio.NewReaderSize(response.Body, readBytes)
-	var header [envelopeBytes]byte
-	var buffer []byte
+// A receiver is the state that the two readers of a session share.
+type receiver struct {
+	// Held from the arrival of an ungrouped MsgApp or MsgSnap until Raft has it. If entries overtook a snapshot that is being
+	// decoded, Raft would reject them and the leader would send the snapshot again.
+	logOrder sync.Mutex
+	// Serializes the Step calls for ungrouped messages other than proposals.
+	stepping      sync.Mutex
+	snapshotSlots chan struct{}
+}
+
+// A header is what precedes a received message.
+type header struct {
+	from            route
+	length          uint64
+	hasSeparateData bool
+	separateBytes   uint64
+}
+
+// read delivers the frames of a response until it ends.
+func (s *session[M]) read(body io.ReadCloser) error {
+	defer body.Close()
+	in := bufio.NewReaderSize(body, bufferBytes)
+	var reused []byte
 	for {
-		if _, err := io.ReadFull(in, header[:lengthBytes]); err != nil {
-			return fmt.Errorf("the sidecar ended its response: %w", err)
-		}
-		var envelope Envelope[M]
-		size := binary.BigEndian.Uint64(header[:])
-		if size == envelopeMarker {
-			if _, err := io.ReadFull(in, header[:]); err != nil {
-				return fmt.Errorf("the sidecar ended its response: %w", err)
+		h, err := readHeader(in)
+		var message []byte
+		if err == nil {
+			if h.length > largeSnapshotBytes {
+				message = make([]byte, h.length)
+			} else {
+				if uint64(cap(reused)) < h.length {
+					reused = make([]byte, h.length)
+				}
+				message = reused[:h.length]
 			}
-			envelope.Group = binary.BigEndian.Uint64(header[:])
-			envelope.Member = binary.BigEndian.Uint64(header[lengthBytes:])
-			size = binary.BigEndian.Uint64(header[2*lengthBytes:])
+			_, err = io.ReadFull(in, message)
 		}
-		if size > maxMessageBytes {
-			return fmt.Errorf("the sidecar announces a message of %d bytes, above the limit of %d", size, maxMessageBytes)
+		if !s.isLive() {
+			return s.ctx.Err()
 		}
-		if uint64(cap(buffer)) < size || cap(buffer) > maxKeptBytes {
-			buffer = make([]byte, size)
+		if err != nil {
+			return fmt.Errorf("GET %s ended: %w", messagesPath, err)
 		}
-		if _, err := io.ReadFull(in, buffer[:size]); err != nil {
-			return fmt.Errorf("the sidecar ended its response: %w", err)
-		}
-		if envelope.Message, err = c.codec.Unmarshal(buffer[:size]); err != nil {
-			return fmt.Errorf("the sidecar sent what is no message: %w", err)
-		}
-		c.step(ctx, envelope, int(size))
+		s.deliver(h, message)
 	}
 }
 
-// step waits for the node, unless the message belongs to a group. Those outlive the request that brought them.
-func (c *Client[M]) step(ctx context.Context, envelope Envelope[M], bytes int) {
-	if envelope.Group == 0 {
-		logRefusal(ctx, c.log, c.node.Step(ctx, envelope))
-		return
-	}
-	step := func() {
-		if c.context.Err() == nil {
-			logRefusal(c.context, c.log, c.node.Step(c.context, envelope))
+func readHeader(in *bufio.Reader) (h header, err error) {
+	next := func() uint64 {
+		var word []byte
+		if err == nil {
+			word, err = in.Peek(8)
 		}
+		if err != nil {
+			return 0
+		}
+		_, err = in.Discard(8)
+		return binary.BigEndian.Uint64(word)
 	}
-	s := sequence{envelope.Member, envelope.Group, c.codec.Describe(envelope.Message).IsProposal}
-	if dropped := c.groups.dispatch(s, arrival{step, bytes}, c.run); dropped > 0 && time.Since(c.warned) > warnInterval {
-		c.warned = time.Now()
-		c.log.Warn("dropping received messages: groups do not take them as fast as they arrive", "limit", maxQueuedBytes)
+	h.length = next()
+	if h.length == separateMarker {
+		h.hasSeparateData, h.separateBytes, h.length = true, next(), next()
 	}
+	if h.length == envelopeMarker {
+		h.from.group, h.from.member, h.length = next(), next(), next()
+	}
+	if h.length > maxFrameBytes {
+		err = fmt.Errorf("frame length %d exceeds the limit of 1 TiB", h.length)
+	}
+	return h, err
 }
 
-// Raft refuses messages for good reasons, and the sender asks again.
-func logRefusal(ctx context.Context, log *slog.Logger, err error) {
-	if err != nil && ctx.Err() == nil {
-		log.Debug("Raft has not taken a message", "reason", err)
+// deliver passes a message to Raft. It waits for Raft only if the message is ungrouped and not a proposal. The caller reuses the
+// bytes unless there are more than largeSnapshotBytes.
+func (s *session[M]) deliver(h header, message []byte) {
+	ctx, kind := s.ctx, typeOf(message)
+	if h.hasSeparateData {
+		if !s.config.SeparateSnapshotData {
+			s.discardSeparateData(h.from.group, message)
+			return
+		}
+		ctx = context.WithValue(ctx, separateDataKey{}, int64(h.separateBytes))
 	}
-}
-
-// oneGroup is a node whose messages belong to no group.
-type oneGroup[M any] struct {
-	raft      Raft[M]
-	codec     Codec[M]
-	log       *slog.Logger
-	proposals chan M
-	warning   sync.Once
-}
-
-func (n *oneGroup[M]) Step(ctx context.Context, envelope Envelope[M]) error {
-	if envelope.Group != 0 {
-		n.warning.Do(func() {
-			n.log.Warn("messages of groups are dropped: expected StartGroups", "group", envelope.Group, "member", envelope.Member)
-		})
-		return nil
-	}
-	if !n.codec.Describe(envelope.Message).IsProposal {
-		return n.raft.Step(ctx, envelope.Message)
-	}
-	select {
-	case n.proposals <- envelope.Message:
-	default:
-		n.log.Debug("dropped a proposal: too many wait for a leader", "limit", maxProposals)
-	}
-	return nil
-}
-
-// propose gives Raft the proposals that other members have passed on.
-func (n *oneGroup[M]) propose(ctx context.Context) {
-	for {
+	switch {
+	case h.from.group == 0 && kind != msgProp:
+		if kind == msgApp || kind == msgSnap {
+			s.logOrder.Lock()
+			defer s.logOrder.Unlock()
+		}
+		if envelope, ok := s.decode(h.from, message); ok {
+			s.stepping.Lock()
+			defer s.stepping.Unlock()
+			s.step(ctx, envelope)
+		}
+	case kind == msgSnap && len(message) > largeSnapshotBytes:
 		select {
-		case message := <-n.proposals:
-			logRefusal(ctx, n.log, n.raft.Step(ctx, message))
+		case s.snapshotSlots <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
+		// Decoded in the group's sequence, so that later entries cannot overtake it.
+		s.dispatch(false, delivery{from: h.from, release: func() { <-s.snapshotSlots }, step: func() {
+			if envelope, ok := s.decode(h.from, message); ok {
+				s.step(ctx, envelope)
+			}
+		}})
+	default:
+		if envelope, ok := s.decode(h.from, message); ok {
+			s.dispatch(kind == msgProp, delivery{from: h.from, bytes: len(message), step: func() { s.step(ctx, envelope) }})
+		}
 	}
 }
 
-func (n *oneGroup[M]) ReportUnreachable(member uint64) { n.raft.ReportUnreachable(member) }
+func (s *session[M]) decode(from route, message []byte) (Envelope[M], bool) {
+	decoded, err := s.codec.Unmarshal(message)
+	if err != nil {
+		s.log.warn("dropped a received message: cannot decode it", "group", from.group, "bytes", len(message), "error", err)
+	}
+	return Envelope[M]{Group: from.group, Member: from.member, Message: decoded}, err == nil
+}
 
-// ReportDropped is about groups, which this node does not have.
-func (n *oneGroup[M]) ReportDropped(_, _ uint64) {}
+func (s *session[M]) dispatch(isProposal bool, next delivery) {
+	for _, dropped := range s.dispatcher.dispatch(sequence{next.from, isProposal}, next) {
+		dropped.done()
+		if dropped.from.group == 0 {
+			s.log.warn("dropped a received proposal: too many are waiting for Raft")
+			continue
+		}
+		s.queue.overflow(dropped.from)
+		s.log.warn("dropped a received message: the group's backlog is full",
+			"peer", hexID(dropped.from.member), "group", dropped.from.group)
+	}
+}
 
-func (n *oneGroup[M]) ReportSnapshot(member, group, _ uint64, received bool) {
+func (s *session[M]) step(ctx context.Context, envelope Envelope[M]) {
+	if !s.isLive() {
+		return
+	}
+	// Raft rejects messages in normal operation, and the sender retries.
+	if err := s.node.Step(ctx, envelope); err != nil && ctx.Err() == nil {
+		s.log.Debug("Raft rejected a message", "error", err)
+	}
+}
+
+// discardSeparateData drops a snapshot that Raft would otherwise restore without its data.
+func (s *session[M]) discardSeparateData(group uint64, message []byte) {
+	term, index := snapshotPosition(message)
+	path := snapshotPath(group, term, index)
+	s.log.Error("dropped a received snapshot: it has separate data, and Config.SeparateSnapshotData is not set", "data", path)
+	if err := s.api.call(s.ctx, http.MethodDelete, path, nil, nil); err != nil {
+		s.log.warn("failed to delete snapshot data", "data", path, "error", err)
+	}
+}
+
+// oneGroup adapts a node whose messages belong to no group.
+type oneGroup[M any] struct {
+	raft Raft[M]
+	log  *logger
+}
+
+func (n oneGroup[M]) Step(ctx context.Context, envelope Envelope[M]) error {
+	if envelope.Group != 0 {
+		n.log.warn("dropped a received message: it belongs to a group, which requires StartGroups",
+			"peer", hexID(envelope.Member), "group", envelope.Group)
+		return nil
+	}
+	return n.raft.Step(ctx, envelope.Message)
+}
+
+func (n oneGroup[M]) ReportUnreachable(member uint64) { n.raft.ReportUnreachable(member) }
+
+func (n oneGroup[M]) ReportDropped(_, _ uint64) {}
+
+func (n oneGroup[M]) ReportSnapshot(member, group, _ uint64, received bool) {
 	if group == 0 {
 		n.raft.ReportSnapshot(member, received)
 	}

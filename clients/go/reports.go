@@ -2,91 +2,102 @@ package sidecar
 
 import (
 	"context"
+	"slices"
 	"sync"
 )
 
-// How a snapshot was sent.
-type mode int
-
-const (
-	asMessage mode = iota
-	withData
-)
-
-// reports has what Raft must still be told. Raft may be busy, and those who report must not wait for it.
+// reports queues the reports for Raft, so that nobody who reports waits for it.
 type reports struct {
-	mutex sync.Mutex
-	wake  chan struct{}
-	lost  map[uint64]struct{}
-	drops map[address]struct{}
-	ended []snapshotEnd
-	// Raft sends a replica one snapshot at a time, and no entries until it is told how that has ended.
-	inFlight map[address]mode
+	mutex   sync.Mutex
+	wake    chan struct{}
+	peers   map[uint64]struct{}
+	routes  map[route]struct{}
+	results []snapshotResult
+	// The snapshots without a result, oldest first.
+	pending map[address][]*pendingSnapshot
 }
 
-type snapshotEnd struct {
-	to         address
-	isReceived bool
+// A pendingSnapshot is the right to one report.
+type pendingSnapshot struct{ to address }
+
+type snapshotResult struct {
+	to       address
+	received bool
+}
+
+// A reportee is the part of Groups that does not depend on the message type.
+type reportee interface {
+	ReportUnreachable(member uint64)
+	ReportDropped(member, group uint64)
+	ReportSnapshot(member, group, replica uint64, received bool)
 }
 
 func newReports() *reports {
-	return &reports{wake: make(chan struct{}, 1), lost: map[uint64]struct{}{}, drops: map[address]struct{}{},
-		inFlight: map[address]mode{}}
+	return &reports{wake: make(chan struct{}, 1), peers: map[uint64]struct{}{}, routes: map[route]struct{}{},
+		pending: map[address][]*pendingSnapshot{}}
 }
 
-func (r *reports) change(change func()) {
+func (r *reports) update(change func()) {
 	r.mutex.Lock()
 	change()
 	r.mutex.Unlock()
+	signal(r.wake)
+}
+
+func signal(wake chan struct{}) {
 	select {
-	case r.wake <- struct{}{}:
+	case wake <- struct{}{}:
 	default:
 	}
 }
 
 func (r *reports) unreachable(peer uint64) {
-	r.change(func() { r.lost[peer] = struct{}{} })
+	r.update(func() { r.peers[peer] = struct{}{} })
 }
 
-func (r *reports) dropped(member, group uint64) {
-	r.change(func() { r.drops[address{member: member, group: group}] = struct{}{} })
+func (r *reports) dropped(to route) {
+	r.update(func() { r.routes[to] = struct{}{} })
 }
 
-func (r *reports) snapshotBegan(to address, how mode) {
-	r.change(func() { r.inFlight[to] = how })
+func (r *reports) beginSnapshot(to address) *pendingSnapshot {
+	snapshot := &pendingSnapshot{to}
+	r.update(func() { r.pending[to] = append(r.pending[to], snapshot) })
+	return snapshot
 }
 
-// snapshotEnded does nothing if the end has been reported.
-func (r *reports) snapshotEnded(to address, isReceived bool) {
-	r.change(func() { r.end(to, isReceived) })
+// failSnapshot does nothing if the snapshot already has a result.
+func (r *reports) failSnapshot(snapshot *pendingSnapshot) {
+	r.update(func() { r.complete(snapshot.to, slices.Index(r.pending[snapshot.to], snapshot), false) })
 }
 
-// snapshotsLost ends all snapshots of which nothing more will be heard.
-func (r *reports) snapshotsLost(modes ...mode) {
-	r.change(func() {
-		for to, how := range r.inFlight {
-			for _, lost := range modes {
-				if how == lost {
-					r.end(to, false)
-				}
+// completeSnapshot assigns a result from the sidecar to the oldest pending snapshot for that replica, if there is one.
+func (r *reports) completeSnapshot(to address, received bool) {
+	r.update(func() { r.complete(to, 0, received) })
+}
+
+func (r *reports) failAllSnapshots() {
+	r.update(func() {
+		for to, snapshots := range r.pending {
+			for range snapshots {
+				r.complete(to, 0, false)
 			}
 		}
 	})
 }
 
-func (r *reports) end(to address, isReceived bool) {
-	if _, isInFlight := r.inFlight[to]; isInFlight {
-		delete(r.inFlight, to)
-		r.ended = append(r.ended, snapshotEnd{to, isReceived})
+func (r *reports) complete(to address, position int, received bool) {
+	snapshots := r.pending[to]
+	if position < 0 || position >= len(snapshots) {
+		return
 	}
+	if r.pending[to] = slices.Delete(snapshots, position, position+1); len(snapshots) == 1 {
+		delete(r.pending, to)
+	}
+	r.results = append(r.results, snapshotResult{to, received})
 }
 
-// tell calls Raft until the client is closed.
-func (r *reports) tell(ctx context.Context, raft interface {
-	ReportUnreachable(uint64)
-	ReportDropped(uint64, uint64)
-	ReportSnapshot(uint64, uint64, uint64, bool)
-}) {
+// deliver calls Raft until the context ends.
+func (r *reports) deliver(ctx context.Context, raft reportee) {
 	for {
 		select {
 		case <-r.wake:
@@ -94,17 +105,17 @@ func (r *reports) tell(ctx context.Context, raft interface {
 			return
 		}
 		r.mutex.Lock()
-		lost, drops, ended := r.lost, r.drops, r.ended
-		r.lost, r.drops, r.ended = map[uint64]struct{}{}, map[address]struct{}{}, nil
+		peers, routes, results := r.peers, r.routes, r.results
+		r.peers, r.routes, r.results = map[uint64]struct{}{}, map[route]struct{}{}, nil
 		r.mutex.Unlock()
-		for peer := range lost {
+		for peer := range peers {
 			raft.ReportUnreachable(peer)
 		}
-		for drop := range drops {
-			raft.ReportDropped(drop.member, drop.group)
+		for to := range routes {
+			raft.ReportDropped(to.member, to.group)
 		}
-		for _, end := range ended {
-			raft.ReportSnapshot(end.to.member, end.to.group, end.to.replica, end.isReceived)
+		for _, result := range results {
+			raft.ReportSnapshot(result.to.member, result.to.group, result.to.replica, result.received)
 		}
 	}
 }

@@ -1,237 +1,105 @@
 package sidecar
 
 import (
-	"context"
 	"errors"
+	"fmt"
 	"io"
-	"maps"
 	"net/http"
-	"slices"
-	"sync"
 )
 
-const (
-	messagesPath = "/v1/messages"
-	lengthBytes  = 8
-	// As much as the sidecar itself keeps for a peer, and far more than Raft has under way.
-	maxQueued      = 4096
-	maxQueuedBytes = 64 << 20
-	// What a message counts beside its size, so that many small ones are bounded too.
-	frameBytes = 128
-	// What a group may write in one turn.
-	quantumBytes = 16 << 10
-)
-
-// Send sends messages to the members in their To fields. It never blocks. Messages are dropped if there is no connection to
-// the sidecar now, or if 4,096 messages or 64 MiB wait for it. Raft is told of what is lost: by ReportSnapshot for a MsgSnap,
-// and otherwise by ReportUnreachable.
+// Send sends messages to the members in their To fields. It never blocks. A MsgSnap may have any size; do not modify it after
+// the call, because a large one is encoded later.
+//
+// Messages are dropped while the sidecar is not connected, and when 4,096 messages or 32 MiB wait for one peer. Raft learns of
+// every drop: from ReportSnapshot for a MsgSnap, and from ReportUnreachable otherwise.
 func (c *Client[M]) Send(messages []M) {
-	envelopes := make([]Envelope[M], len(messages))
-	for i, message := range messages {
-		envelopes[i].Message = message
+	s := c.session.Load()
+	frames := make([]frame, 0, len(messages))
+	for _, message := range messages {
+		frames = c.encode(s, frames, Envelope[M]{Message: message})
 	}
-	c.SendGroups(envelopes)
+	c.enqueue(s, frames)
 }
 
-// lost tells Raft of a message that is dropped. An outage concerns all groups.
-func (c *Client[M]) lost(frame frame, isOutage bool) {
+// SendGroups is Send for messages of groups. The limits apply to each group and peer, and groups share the connection by bytes.
+// A group that floods loses only its own messages, and learns of it from ReportDropped. Send a round of heartbeats in one call.
+func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
+	s := c.session.Load()
+	frames := make([]frame, 0, len(envelopes))
+	for _, envelope := range envelopes {
+		frames = c.encode(s, frames, envelope)
+	}
+	c.enqueue(s, frames)
+}
+
+// encode appends the frame of a message, unless the message is invalid or a large snapshot. The session may be nil.
+func (c *Client[M]) encode(s *session[M], frames []frame, envelope Envelope[M]) []frame {
+	description := c.codec.Describe(envelope.Message)
+	to := addressOf(envelope, description)
+	if description.SnapshotBytes > largeSnapshotBytes {
+		c.enqueueLargeSnapshot(s, to, func() ([]byte, error) { return c.codec.Marshal(envelope.Message) })
+		return frames
+	}
+	message, err := c.codec.Marshal(envelope.Message)
+	f := frame{route: to.route, message: message}
+	if description.SnapshotBytes > 0 || typeOf(message) == msgSnap {
+		if err == nil && len(message) > largeSnapshotBytes {
+			c.enqueueLargeSnapshot(s, to, func() ([]byte, error) { return message, nil })
+			return frames
+		}
+		f.snapshot = c.reports.beginSnapshot(to)
+	}
+	if err != nil {
+		c.log.warn("dropped a message: cannot encode it", "peer", hexID(to.member), "group", to.group, "error", err)
+		c.drop(f, false)
+		return frames
+	}
+	return append(frames, f)
+}
+
+func addressOf[M any](envelope Envelope[M], description Description) address {
+	if envelope.Group == 0 || envelope.Member == 0 {
+		envelope.Member = description.To
+	}
+	return address{route{envelope.Member, envelope.Group}, description.To}
+}
+
+func (c *Client[M]) enqueue(s *session[M], frames []frame) {
+	if len(frames) == 0 {
+		return
+	}
+	dropped, disconnected := frames, true
+	if s != nil {
+		dropped, disconnected = s.queue.offer(frames)
+	}
+	if len(dropped) > 0 && !disconnected {
+		c.log.warn("dropped messages: the send queue is full; limit Raft's MaxInflightBytes to 8 MiB per follower",
+			"peer", hexID(dropped[0].member), "group", dropped[0].group, "messages", len(dropped))
+	}
+	for _, f := range dropped {
+		c.drop(f, disconnected)
+	}
+}
+
+// drop reports a dropped message to Raft. A lost connection affects all groups.
+func (c *Client[M]) drop(f frame, disconnected bool) {
 	c.dropped.Add(1)
 	switch {
-	case frame.isSnapshot:
-		c.reports.snapshotEnded(frame.address, false)
-	case isOutage || frame.group == 0:
-		c.reports.unreachable(frame.member)
+	case f.snapshot != nil:
+		c.reports.failSnapshot(f.snapshot)
+	case disconnected || f.group == 0:
+		c.reports.unreachable(f.member)
 	default:
-		c.reports.dropped(frame.member, frame.group)
+		c.reports.dropped(f.route)
 	}
 }
 
-// send is one POST with all messages, until the sidecar ends it.
-func (c *Client[M]) send(ctx context.Context, connected func()) error {
-	if err := c.checkIdentity(ctx); err != nil {
-		return err
-	}
-	// How a snapshot ends is heard only from then on.
-	select {
-	case <-c.events.began:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	queue := newQueue()
-	defer func() {
-		// What was written may have been in a buffer when the connection broke.
-		queue.close()
-		for _, flow := range queue.turns {
-			for _, frame := range flow.messages {
-				c.lost(frame, true)
-			}
-		}
-		for peer := range queue.written {
-			c.reports.unreachable(peer)
-		}
-		c.reports.snapshotsLost(asMessage)
-	}()
-	c.queue.Store(queue)
-	connected()
-	response, err := c.api.do(whenEnded(ctx, queue.close), http.MethodPost, messagesPath, queue)
+// write runs the session's POST /v1/messages.
+func (s *session[M]) write() error {
+	response, err := s.api.do(whenEnded(s.ctx, s.queue.close), http.MethodPost, messagesPath, io.NopCloser(s.queue))
 	if err != nil {
-		return err
+		return fmt.Errorf("POST %s failed: %w", messagesPath, err)
 	}
 	response.Body.Close()
-	return errors.New("the sidecar ended the request")
-}
-
-// A queue holds what waits for one connection, and is the body of the request. Groups take turns, by deficit round robin.
-type queue struct {
-	mutex    sync.Mutex
-	isFilled *sync.Cond
-	isClosed bool
-	// The groups that have messages, and the same in the order of their turns.
-	flows   map[uint64]*flow
-	turns   []*flow
-	bytes   int
-	written map[uint64]struct{}
-	// Only for Read: what is left of the last frame.
-	header, rest []byte
-	scratch      [envelopeBytes + lengthBytes]byte
-}
-
-// A flow has the messages of one group.
-type flow struct {
-	backlog[frame]
-	deficit int
-}
-
-func newQueue() *queue {
-	q := &queue{flows: map[uint64]*flow{}, written: map[uint64]struct{}{}}
-	q.isFilled = sync.NewCond(&q.mutex)
-	return q
-}
-
-func closedQueue() *queue {
-	q := newQueue()
-	q.close()
-	return q
-}
-
-// offer adds the frames, and returns those that it drops, which may have been added earlier.
-func (q *queue) offer(frames []frame) (refused []frame, isClosed bool) {
-	q.mutex.Lock()
-	defer q.mutex.Unlock()
-	if q.isClosed {
-		return frames, true
-	}
-	for _, frame := range frames {
-		refused = append(refused, q.add(frame)...)
-	}
-	q.isFilled.Signal()
-	return refused, false
-}
-
-// add returns the frames that it drops. It accepts a frame of any size if no other waits. A group may fill half of the queue,
-// and displaces the longest backlogs of other groups if the queue is full.
-func (q *queue) add(next frame) (dropped []frame) {
-	own := q.flows[next.group]
-	if own == nil {
-		own = &flow{deficit: quantumBytes}
-	}
-	excess := q.bytes + next.weight() - maxQueuedBytes
-	fits := len(own.messages) < maxQueued && excess <= 0
-	if next.group != 0 {
-		fits = own.hasSpace(next) && next.weight() <= maxQueuedBytes/2
-	}
-	if !fits && len(q.turns) > 0 {
-		return []frame{next}
-	}
-	if excess > 0 && len(q.turns) > 0 {
-		dropped = q.shed(excess + shedBytes)
-		if q.bytes+next.weight() > maxQueuedBytes {
-			return append(dropped, next)
-		}
-	}
-	if len(own.messages) == 0 {
-		q.flows[next.group] = own
-		q.turns = append(q.turns, own)
-	}
-	own.push(next)
-	q.bytes += next.weight()
-	return dropped
-}
-
-// shed drops frames of groups, to free the given bytes.
-func (q *queue) shed(bytes int) []frame {
-	var backlogs []*backlog[frame]
-	for _, flow := range q.turns {
-		if flow.messages[0].group != 0 {
-			backlogs = append(backlogs, &flow.backlog)
-		}
-	}
-	dropped := shed(backlogs, bytes)
-	for _, frame := range dropped {
-		q.bytes -= frame.weight()
-	}
-	q.turns = slices.DeleteFunc(q.turns, func(f *flow) bool { return len(f.messages) == 0 })
-	maps.DeleteFunc(q.flows, func(_ uint64, f *flow) bool { return len(f.messages) == 0 })
-	return dropped
-}
-
-func (f frame) weight() int {
-	return len(f.message) + frameBytes
-}
-
-// next removes the frame whose turn it is. There must be one.
-func (q *queue) next() frame {
-	for q.turns[0].messages[0].weight() > q.turns[0].deficit {
-		q.turns[0].deficit += quantumBytes
-		q.turns = append(q.turns[1:], q.turns[0])
-	}
-	own := q.turns[0]
-	first := own.pop()
-	own.deficit -= first.weight()
-	q.bytes -= first.weight()
-	if len(own.messages) == 0 {
-		delete(q.flows, first.group)
-		q.turns = q.turns[1:]
-	}
-	return first
-}
-
-// Read waits for messages, and fills the buffer with as many as there are.
-func (q *queue) Read(buffer []byte) (int, error) {
-	filled := q.copyRest(buffer)
-	q.mutex.Lock()
-	defer q.mutex.Unlock()
-	for filled == 0 && len(q.turns) == 0 && !q.isClosed {
-		q.isFilled.Wait()
-	}
-	if q.isClosed {
-		return filled, io.EOF
-	}
-	for filled < len(buffer) && len(q.turns) > 0 {
-		frame := q.next()
-		q.written[frame.member] = struct{}{}
-		q.header, q.rest = frame.appendHeader(q.scratch[:0]), frame.message
-		filled += q.copyRest(buffer[filled:])
-	}
-	return filled, nil
-}
-
-func (q *queue) copyRest(buffer []byte) int {
-	ofHeader := copy(buffer, q.header)
-	ofMessage := copy(buffer[ofHeader:], q.rest)
-	q.header, q.rest = q.header[ofHeader:], q.rest[ofMessage:]
-	return ofHeader + ofMessage
-}
-
-// Close is called when the request has ended.
-func (q *queue) Close() error {
-	q.close()
-	return nil
-}
-
-func (q *queue) close() {
-	q.mutex.Lock()
-	defer q.mutex.Unlock()
-	q.isClosed = true
-	q.isFilled.Broadcast()
+	return errors.New("the sidecar ended POST " + messagesPath)
 }

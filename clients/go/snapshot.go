@@ -3,50 +3,120 @@ package sidecar
 import (
 	"bytes"
 	"context"
-
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
-	"sync"
 	"time"
 )
 
 const (
 	snapshotsPath = "/v1/snapshots"
-	// Enough to keep the sidecar busy, which sends 4 at a time by default, and far below its limit of connections.
+	// Large snapshots that may wait to be written. Raft sends one per replica, and retries those that are dropped.
+	maxLargeSnapshots = 256
+	// Enough to keep the sidecar busy, which sends 4 at a time by default, and far below its connection limit.
 	maxUploadsToMember = 8
 	// The sidecar's Retry-After.
 	busyPause = time.Second
 )
 
-// SendSnapshot sends a MsgSnap with data that is too large for a message. It returns when the sidecar has read the whole
-// snapshot data. Whatever happens, Raft gets exactly one ReportSnapshot.
+var errNotConnected = errors.New("not connected to the sidecar")
+
+// A largeSnapshot is a MsgSnap from Send that needs a request of its own.
+type largeSnapshot struct {
+	*pendingSnapshot
+	encode func() ([]byte, error)
+}
+
+func (c *Client[M]) enqueueLargeSnapshot(s *session[M], to address, encode func() ([]byte, error)) {
+	// Registered before the check, so that a session that ends after the check fails it.
+	snapshot := c.reports.beginSnapshot(to)
+	if s != nil && s.ctx.Err() == nil {
+		select {
+		case s.largeSnapshots <- largeSnapshot{snapshot, encode}:
+			return
+		default:
+			c.log.warn("dropped a snapshot: too many are waiting", "peer", hexID(to.member), "limit", maxLargeSnapshots)
+		}
+	}
+	c.drop(frame{snapshot: snapshot}, false)
+}
+
+// writeLargeSnapshots posts one snapshot at a time, so that only one encoded copy exists. The sidecar spools each to disk, so a
+// slow peer does not delay the next.
+func (s *session[M]) writeLargeSnapshots() error {
+	for {
+		select {
+		case snapshot := <-s.largeSnapshots:
+			if err := s.writeLargeSnapshot(snapshot); err != nil && s.ctx.Err() == nil {
+				s.log.warn("failed to send a snapshot", "peer", hexID(snapshot.to.member), "group", snapshot.to.group, "error", err)
+				s.reports.failSnapshot(snapshot.pendingSnapshot)
+			}
+		case <-s.ctx.Done():
+			// A group that is blocked in Step can keep the session reachable.
+			for len(s.largeSnapshots) > 0 {
+				<-s.largeSnapshots
+			}
+			return s.ctx.Err()
+		}
+	}
+}
+
+// writeLargeSnapshot returns nil if the sidecar will report the result in an event.
+func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
+	if err := s.peers.awaitMember(s.ctx, snapshot.to.member); err != nil {
+		return err
+	}
+	message, err := snapshot.encode()
+	if err != nil {
+		return err
+	}
+	response, err := s.api.do(s.ctx, http.MethodPost, messagesPath, frame{route: snapshot.to.route, message: message}.reader())
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	var counts struct{ Accepted, Dropped int }
+	if err := json.NewDecoder(response.Body).Decode(&counts); err != nil {
+		return err
+	}
+	if counts.Accepted+counts.Dropped != 1 {
+		return errors.New("the sidecar ended the request before it had read the snapshot")
+	}
+	return nil
+}
+
+func (f frame) reader() io.Reader {
+	return io.MultiReader(bytes.NewReader(f.appendHeader(nil)), bytes.NewReader(f.message))
+}
+
+// SendSnapshot sends a MsgSnap with separate data, for a state that does not fit in memory. It returns when the sidecar has read
+// the data. Raft gets exactly one ReportSnapshot, also if it returns an error.
 func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io.Reader) error {
 	return c.SendGroupSnapshot(ctx, Envelope[M]{Message: message}, snapshotData)
 }
 
-// SendGroupSnapshot is SendSnapshot in a group. Any number of goroutines may call it: eight snapshots to a member are posted at a
-// time, and the other calls wait in their order.
+// SendGroupSnapshot is SendSnapshot in a group. Any number of goroutines may call it: eight snapshots per member are posted at a
+// time, and the other calls wait.
 func (c *Client[M]) SendGroupSnapshot(ctx context.Context, snapshot Envelope[M], snapshotData io.Reader) error {
-	return c.sendSnapshot(ctx, snapshot, func(frame []byte) error {
-		return c.postSnapshot(ctx, snapshotsPath, io.MultiReader(bytes.NewReader(frame), snapshotData))
+	return c.sendSeparately(ctx, snapshot, func(ctx context.Context, f frame) error {
+		return c.postSnapshot(ctx, snapshotsPath, io.MultiReader(f.reader(), snapshotData))
 	})
 }
 
-// SendSnapshotFile is SendSnapshot with data that the sidecar reads from a file in its --snapshot-source-dir. The name has no
-// folder. It returns when the sidecar has opened the file, which may then be deleted, but not changed.
+// SendSnapshotFile is SendSnapshot with data that the sidecar reads from a file directly in its --snapshot-source-dir. It returns
+// when the sidecar has opened the file, which may then be deleted, but not modified.
 func (c *Client[M]) SendSnapshotFile(ctx context.Context, message M, name string) error {
 	return c.SendGroupSnapshotFile(ctx, Envelope[M]{Message: message}, name)
 }
 
 // SendGroupSnapshotFile is SendSnapshotFile in a group. It waits while the sidecar has too many snapshots pending.
 func (c *Client[M]) SendGroupSnapshotFile(ctx context.Context, snapshot Envelope[M], name string) error {
-	return c.sendSnapshot(ctx, snapshot, func(frame []byte) error {
+	return c.sendSeparately(ctx, snapshot, func(ctx context.Context, f frame) error {
 		for {
-			err := c.postSnapshot(ctx, snapshotsPath+"?file="+url.QueryEscape(name), bytes.NewReader(frame))
+			err := c.postSnapshot(ctx, snapshotsPath+"?file="+url.QueryEscape(name), f.reader())
 			if snapshot.Group == 0 || !hasStatus(err, http.StatusServiceUnavailable) {
 				return err
 			}
@@ -59,13 +129,99 @@ func (c *Client[M]) SendGroupSnapshotFile(ctx context.Context, snapshot Envelope
 	})
 }
 
+func (c *Client[M]) sendSeparately(ctx context.Context, snapshot Envelope[M], post func(context.Context, frame) error) error {
+	message, err := c.codec.Marshal(snapshot.Message)
+	if err == nil && typeOf(message) != msgSnap {
+		return fmt.Errorf("cannot send a snapshot: message type %d is not MsgSnap", typeOf(message))
+	}
+	to := addressOf(snapshot, c.codec.Describe(snapshot.Message))
+	s := c.session.Load()
+	pending := c.reports.beginSnapshot(to)
+	if err == nil && (s == nil || s.ctx.Err() != nil) {
+		err = errNotConnected
+	}
+	if err == nil {
+		err = s.upload(ctx, frame{route: to.route, message: message}, post)
+	}
+	// A 502 comes with a snapshot-status event.
+	if err != nil && !hasStatus(err, http.StatusBadGateway) {
+		c.reports.failSnapshot(pending)
+	}
+	return err
+}
+
+// upload calls post when the member has a free slot, with a context that also ends with the session.
+func (s *session[M]) upload(ctx context.Context, f frame, post func(context.Context, frame) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.ctx, cancel)()
+	if err := s.peers.awaitMember(ctx, f.member); err != nil {
+		return err
+	}
+	stored, _ := s.uploadSlots.LoadOrStore(f.member, make(chan struct{}, maxUploadsToMember))
+	slots := stored.(chan struct{})
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+		return post(ctx, f)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (c *Client[M]) postSnapshot(ctx context.Context, path string, body io.Reader) error {
+	response, err := c.api.do(ctx, http.MethodPost, path, body)
+	if err == nil {
+		response.Body.Close()
+	}
+	return err
+}
+
+type separateDataKey struct{}
+
+// SeparateData reports whether the MsgSnap that Step was called with has separate data, and its size in bytes. Pass it the
+// context of that call. It requires Config.SeparateSnapshotData.
+func SeparateData(step context.Context) (bytes int64, ok bool) {
+	bytes, ok = step.Value(separateDataKey{}).(int64)
+	return bytes, ok
+}
+
+// ReceiveSnapshot passes the separate data of a MsgSnap to read, and then deletes it from the sidecar. Call it once for each
+// MsgSnap for which SeparateData is true. If read fails, the data remains and can be received again.
+//
+// term and index are those of the snapshot's metadata.
+func (c *Client[M]) ReceiveSnapshot(ctx context.Context, term, index uint64, read func(io.Reader) error) error {
+	return c.ReceiveGroupSnapshot(ctx, 0, term, index, read)
+}
+
+// ReceiveGroupSnapshot is ReceiveSnapshot in a group.
+func (c *Client[M]) ReceiveGroupSnapshot(ctx context.Context, group, term, index uint64, read func(io.Reader) error) error {
+	path := snapshotPath(group, term, index)
+	response, err := c.api.do(ctx, http.MethodGet, path, nil)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if err := read(response.Body); err != nil {
+		return err
+	}
+	return c.api.call(ctx, http.MethodDelete, path, nil, nil)
+}
+
+func snapshotPath(group, term, index uint64) string {
+	if group == 0 {
+		return fmt.Sprintf("%s/%d-%d", snapshotsPath, term, index)
+	}
+	return fmt.Sprintf("%s/%d-%d-%d", snapshotsPath, group, term, index)
+}
+
 // SetSnapshotRate limits the bytes per second of all snapshots that the sidecar sends, until it is restarted: 32 KiB or more, or 0
 // for no limit.
 func (c *Client[M]) SetSnapshotRate(ctx context.Context, bytesPerSecond int64) error {
-	return c.api.ask(ctx, http.MethodPut, "/v1/snapshot-rate", map[string]int64{"bytesPerSecond": bytesPerSecond}, nil)
+	return c.api.call(ctx, http.MethodPut, "/v1/snapshot-rate", map[string]int64{"bytesPerSecond": bytesPerSecond}, nil)
 }
 
-// SnapshotProgress says how far a snapshot with data has come.
+// SnapshotProgress describes the transfer of a large snapshot.
 type SnapshotProgress struct {
 	// Outbound is true if this member sends it.
 	Outbound bool
@@ -80,13 +236,13 @@ type SnapshotProgress struct {
 	Bytes, TotalBytes, BytesPerSecond int64
 	// Remaining is the estimated time until the end, or 0 if it is unknown.
 	Remaining time.Duration
-	// Retries says how often the transfer was interrupted and went on, by reason.
+	// Retries counts the interruptions of the transfer, by reason.
 	Retries map[string]int
-	// Error says why it has failed, or else the cause of the last retry.
+	// Error is the cause of the failure, or else of the last retry.
 	Error string
 }
 
-func (c *Client[M]) tellProgress(outbound bool, text []byte) error {
+func (c *Client[M]) reportProgress(outbound bool, text []byte) error {
 	var data struct {
 		SnapshotProgress
 		Peer             hexID
@@ -108,75 +264,4 @@ func (c *Client[M]) tellProgress(outbound bool, text []byte) error {
 	}
 	c.config.SnapshotProgress(progress)
 	return nil
-}
-
-// uploads limits how many snapshots are posted to each member at a time, so that a slow member delays no other.
-type uploads struct{ slots sync.Map }
-
-func (u *uploads) to(member uint64) chan struct{} {
-	slots, _ := u.slots.LoadOrStore(member, make(chan struct{}, maxUploadsToMember))
-	return slots.(chan struct{})
-}
-
-func (c *Client[M]) sendSnapshot(ctx context.Context, snapshot Envelope[M], post func(frame []byte) error) error {
-	frame, err := c.frameOf(snapshot)
-	if !frame.isSnapshot {
-		return errors.New("the message is no MsgSnap")
-	}
-	if err == nil {
-		slots := c.uploads.to(frame.member)
-		select {
-		case slots <- struct{}{}:
-			defer func() { <-slots }()
-		case <-ctx.Done():
-			err = ctx.Err()
-		}
-	}
-	c.reports.snapshotBegan(frame.address, withData)
-	if err == nil {
-		err = post(append(frame.appendHeader(nil), frame.message...))
-	}
-	// After a 502 the peer has not taken it. That is an event too.
-	if err != nil && !hasStatus(err, http.StatusBadGateway) {
-		c.reports.snapshotEnded(frame.address, false)
-	}
-	return err
-}
-
-func (c *Client[M]) postSnapshot(ctx context.Context, path string, body io.Reader) error {
-	response, err := c.api.do(ctx, http.MethodPost, path, body)
-	if err == nil {
-		response.Body.Close()
-	}
-	return err
-}
-
-func hasStatus(err error, status int) bool {
-	var refused *StatusError
-	return errors.As(err, &refused) && refused.Status == status
-}
-
-// ReceiveSnapshot gives take the snapshot data that came with a MsgSnap, and then deletes it from the sidecar. Call it once for each
-// MsgSnap that came with snapshot data. If take fails, the snapshot data stays, and can be received again.
-//
-// term and index are those of the snapshot's metadata.
-func (c *Client[M]) ReceiveSnapshot(ctx context.Context, term, index uint64, take func(io.Reader) error) error {
-	return c.ReceiveGroupSnapshot(ctx, 0, term, index, take)
-}
-
-// ReceiveGroupSnapshot is ReceiveSnapshot in a group.
-func (c *Client[M]) ReceiveGroupSnapshot(ctx context.Context, group, term, index uint64, take func(io.Reader) error) error {
-	path := fmt.Sprintf("%s/%d-%d-%d", snapshotsPath, group, term, index)
-	if group == 0 {
-		path = fmt.Sprintf("%s/%d-%d", snapshotsPath, term, index)
-	}
-	response, err := c.api.do(ctx, http.MethodGet, path, nil)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if err := take(response.Body); err != nil {
-		return err
-	}
-	return c.api.ask(ctx, http.MethodDelete, path, nil, nil)
 }

@@ -60,6 +60,5 @@ func (codec) Unmarshal(data []byte) (*raftpb.Message, error) {
 }
 
 func (codec) Describe(m *raftpb.Message) sidecar.Description {
-	return sidecar.Description{
-		To: m.GetTo(), IsProposal: m.GetType() == raftpb.MsgProp, IsSnapshot: m.GetType() == raftpb.MsgSnap}
+	return sidecar.Description{To: m.GetTo(), SnapshotBytes: len(m.GetSnapshot().GetData())}
 }

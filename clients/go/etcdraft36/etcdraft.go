@@ -56,5 +56,9 @@ func (codec) Unmarshal(data []byte) (m raftpb.Message, err error) {
 }
 
 func (codec) Describe(m raftpb.Message) sidecar.Description {
-	return sidecar.Description{To: m.To, IsProposal: m.Type == raftpb.MsgProp, IsSnapshot: m.Type == raftpb.MsgSnap}
+	description := sidecar.Description{To: m.To}
+	if m.Snapshot != nil {
+		description.SnapshotBytes = len(m.Snapshot.Data)
+	}
+	return description
 }

@@ -125,7 +125,7 @@ func startGroups(t *testing.T, member uint64) *groups {
 
 // Write takes the client's log, which is the only place where it mentions the received messages that it drops.
 func (g *groups) Write(line []byte) (int, error) {
-	if strings.Contains(string(line), "dropping received messages") {
+	if strings.Contains(string(line), "backlog is full") {
 		g.hasDropped.Store(true)
 	}
 	return os.Stderr.Write(line)

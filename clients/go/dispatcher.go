@@ -1,0 +1,69 @@
+package sidecar
+
+import "sync"
+
+const maxReceivedBytes = 64 << 20
+
+// A sequence identifies received messages that stay in order. Proposals are separate, because they wait while there is no leader.
+type sequence struct {
+	route
+	isProposal bool
+}
+
+// A delivery is a received message that waits for Raft.
+type delivery struct {
+	from  route
+	bytes int
+	step  func()
+	// Called after step, or instead of it if the pool drops the message. May be nil.
+	release func()
+}
+
+func (d delivery) size() int { return d.bytes }
+
+func (d delivery) done() {
+	if d.release != nil {
+		d.release()
+	}
+}
+
+// A dispatcher delivers each sequence on its own goroutine, so that one that blocks delays no other. It outlives sessions, so
+// that a sequence never has two goroutines.
+type dispatcher struct {
+	mutex sync.Mutex
+	// A backlog exists while its goroutine runs.
+	pool[sequence, delivery]
+	spawn func(func())
+}
+
+// dispatch never blocks. It returns the deliveries that it dropped, which may have been added earlier.
+func (d *dispatcher) dispatch(key sequence, next delivery) []delivery {
+	d.mutex.Lock()
+	created, dropped := d.add(key, next)
+	d.mutex.Unlock()
+	if created != nil {
+		d.spawn(func() {
+			for next, ok := d.next(created); ok; next, ok = d.next(created) {
+				next.step()
+				next.done()
+			}
+		})
+	}
+	return dropped
+}
+
+func (d *dispatcher) next(b *backlog[sequence, delivery]) (delivery, bool) {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	if len(b.messages) == 0 {
+		delete(d.byKey, b.key)
+		return delivery{}, false
+	}
+	return d.pop(b), true
+}
+
+func (d *dispatcher) clear() {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	d.pool.clear()
+}

@@ -1,0 +1,185 @@
+package sidecar
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+)
+
+const (
+	// Half of this is four times the in-flight limit that the guide recommends for one follower.
+	maxBulkBytes = 64 << 20
+	// Holds a round of heartbeats from 100,000 groups to two followers.
+	maxUrgentBytes = 32 << 20
+	// The bytes that a route may write in one turn.
+	quantumBytes = 16 << 10
+)
+
+var errQueueClosed = errors.New("connection closed")
+
+// A sendQueue holds the outgoing messages of one session, and is the body of its POST /v1/messages.
+type sendQueue struct {
+	mutex    sync.Mutex
+	readable sync.Cond
+	closed   bool
+	// MsgApp, MsgProp and MsgSnap are bulk. All other messages are urgent, and are written first.
+	urgent, bulk scheduler
+	// Routes whose senders must learn that a received message was dropped.
+	overflows map[route]struct{}
+	// Members whose messages wait until the sidecar knows them as peers.
+	held map[uint64]struct{}
+	// Members that had a message in this queue.
+	recipients map[uint64]struct{}
+
+	// The unwritten part of the current frame. Only Read uses these.
+	header, rest []byte
+	scratch      [32]byte
+}
+
+// A scheduler serves routes by deficit round robin.
+type scheduler struct {
+	pool[route, frame]
+	// The backlogs that are not held.
+	turns []*backlog[route, frame]
+}
+
+func newSendQueue() *sendQueue {
+	q := &sendQueue{overflows: map[route]struct{}{}, recipients: map[uint64]struct{}{}}
+	q.urgent.pool, q.bulk.pool = newPool[route, frame](maxUrgentBytes), newPool[route, frame](maxBulkBytes)
+	q.readable.L = &q.mutex
+	return q
+}
+
+// offer adds frames. It returns those that it dropped, which may have been added earlier.
+func (q *sendQueue) offer(frames []frame) (dropped []frame, closed bool) {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	if q.closed {
+		return frames, true
+	}
+	for _, f := range frames {
+		class := &q.bulk
+		if f.isUrgent() {
+			class = &q.urgent
+		}
+		created, lost := class.add(f.route, f)
+		dropped = append(dropped, lost...)
+		if created != nil {
+			q.recipients[f.member] = struct{}{}
+			class.schedule(created, q.held)
+		}
+	}
+	q.readable.Signal()
+	return dropped, false
+}
+
+func (q *sendQueue) overflow(from route) {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	q.overflows[from] = struct{}{}
+	q.readable.Signal()
+}
+
+// hold replaces the set of members whose messages wait.
+func (q *sendQueue) hold(members map[uint64]struct{}) {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	if maps.Equal(q.held, members) {
+		return
+	}
+	q.held = members
+	for _, class := range []*scheduler{&q.urgent, &q.bulk} {
+		class.turns = nil
+		for _, b := range class.byKey {
+			class.schedule(b, members)
+		}
+	}
+	q.readable.Signal()
+}
+
+func (s *scheduler) schedule(b *backlog[route, frame], held map[uint64]struct{}) {
+	if _, isHeld := held[b.key.member]; !isHeld {
+		b.deficit = quantumBytes
+		s.turns = append(s.turns, b)
+	}
+}
+
+func (s *scheduler) next() (f frame, ok bool) {
+	for !ok && len(s.turns) > 0 {
+		b := s.turns[0]
+		if len(b.messages) > 0 {
+			weight := s.weight(b.messages[0])
+			if weight > b.deficit && len(s.turns) > 1 {
+				b.deficit += quantumBytes
+				s.turns[0], s.turns = nil, append(s.turns[1:], b)
+				continue
+			}
+			b.deficit = max(0, b.deficit-weight)
+			f, ok = s.pop(b), true
+		}
+		if len(b.messages) == 0 {
+			delete(s.byKey, b.key)
+			s.turns[0], s.turns = nil, s.turns[1:]
+		}
+	}
+	return f, ok
+}
+
+// advance makes the next frame the current one, and reports whether there is any.
+func (q *sendQueue) advance() bool {
+	if len(q.overflows) > 0 {
+		for from := range q.overflows {
+			delete(q.overflows, from)
+			q.header, q.rest = from.appendMarked(q.scratch[:0], overflowMarker), nil
+			return true
+		}
+	}
+	f, ok := q.urgent.next()
+	if !ok {
+		f, ok = q.bulk.next()
+	}
+	if q.rest = f.message; ok {
+		q.header = f.appendHeader(q.scratch[:0])
+	}
+	return ok
+}
+
+// Read waits for a frame, and fills the buffer with as many as are queued.
+func (q *sendQueue) Read(buffer []byte) (int, error) {
+	filled := q.copyRest(buffer)
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	for !q.closed {
+		for filled < len(buffer) && q.advance() {
+			filled += q.copyRest(buffer[filled:])
+		}
+		if filled > 0 {
+			return filled, nil
+		}
+		q.readable.Wait()
+	}
+	return 0, errQueueClosed
+}
+
+func (q *sendQueue) copyRest(buffer []byte) int {
+	ofHeader := copy(buffer, q.header)
+	ofMessage := copy(buffer[ofHeader:], q.rest)
+	q.header, q.rest = q.header[ofHeader:], q.rest[ofMessage:]
+	return ofHeader + ofMessage
+}
+
+// close ends Read, and rejects further frames.
+func (q *sendQueue) close() {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	q.closed = true
+	q.readable.Broadcast()
+}
+
+// discard frees the frames of a closed queue. It returns their number, and the members that had queued or written frames.
+func (q *sendQueue) discard() (dropped int, recipients []uint64) {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	return q.urgent.clear() + q.bulk.clear(), slices.Collect(maps.Keys(q.recipients))
+}

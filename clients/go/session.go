@@ -1,0 +1,165 @@
+package sidecar
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	messagesPath = "/v1/messages"
+	// Below etcd's read timeout of 5 s, which discards what a suspended process has left in its sockets.
+	maxSuspension = 4 * time.Second
+	clockInterval = 250 * time.Millisecond
+)
+
+var errSuspended = fmt.Errorf("the process was suspended for %v or more", maxSuspension)
+
+// A session is one attachment to the sidecar: the requests for events, incoming messages, incoming snapshots and outgoing
+// messages. When one of them ends, all end, and every queued message is discarded.
+type session[M any] struct {
+	*Client[M]
+	ctx   context.Context
+	end   context.CancelCauseFunc
+	tasks sync.WaitGroup
+
+	began time.Time
+	// When the process was last seen running, as a duration since began.
+	lastTick atomic.Int64
+
+	queue          *sendQueue
+	largeSnapshots chan largeSnapshot
+	// A semaphore per member, for snapshots with separate data.
+	uploadSlots sync.Map
+	receiver
+}
+
+// runSession returns the reason why the session ended. It calls connected when all requests are open.
+func (c *Client[M]) runSession(connected func()) error {
+	s := &session[M]{Client: c, began: time.Now(), queue: newSendQueue(),
+		largeSnapshots: make(chan largeSnapshot, maxLargeSnapshots)}
+	s.snapshotSlots = make(chan struct{}, maxReceivedSnapshots)
+	s.ctx, s.end = context.WithCancelCause(c.closed)
+	s.spawn(s.watchClock)
+	if err := s.open(); err != nil {
+		s.end(err)
+	} else {
+		connected()
+	}
+	<-s.ctx.Done()
+
+	c.session.Store(nil)
+	s.queue.close()
+	dropped, recipients := s.queue.discard()
+	c.dropped.Add(uint64(dropped))
+	for _, member := range recipients {
+		c.reports.unreachable(member)
+	}
+	c.reports.failAllSnapshots()
+	s.tasks.Wait()
+	c.peers.detach()
+	c.dispatcher.clear()
+	c.api.close()
+	return context.Cause(s.ctx)
+}
+
+// spawn runs a task whose end ends the session.
+func (s *session[M]) spawn(task func() error) {
+	s.tasks.Add(1)
+	go func() {
+		defer s.tasks.Done()
+		s.end(task())
+	}()
+}
+
+func (s *session[M]) open() error {
+	known, err := s.checkIdentity()
+	if err != nil {
+		return err
+	}
+	// Events come first, so that no report about this session's messages is missed.
+	subscribed := make(chan struct{})
+	s.spawn(func() error { return s.readEvents(sync.OnceFunc(func() { close(subscribed) })) })
+	select {
+	case <-subscribed:
+	case <-s.ctx.Done():
+		return s.ctx.Err()
+	}
+	query := "?snapshot-data=inline"
+	if s.config.SeparateSnapshotData {
+		query = ""
+	}
+	var bodies []io.ReadCloser
+	for _, path := range []string{messagesPath, messagesPath + "/snapshots"} {
+		response, err := s.api.do(s.ctx, http.MethodGet, path+query, nil)
+		if len(bodies) > 0 && hasStatus(err, http.StatusNotFound) {
+			break // An older sidecar delivers snapshots with the other messages.
+		}
+		if err != nil {
+			return fmt.Errorf("GET %s failed: %w", path, err) // Canceling the context closes the other response.
+		}
+		bodies = append(bodies, response.Body)
+	}
+	s.peers.attach(s.queue, known)
+	// Send must work before the first message is delivered, or Raft's response would be dropped.
+	s.session.Store(s)
+	for _, body := range bodies {
+		s.spawn(func() error { return s.read(body) })
+	}
+	s.spawn(s.write)
+	s.spawn(s.writeLargeSnapshots)
+	s.spawn(s.updatePeers)
+	return nil
+}
+
+// checkIdentity verifies that the sidecar belongs to this member, and returns its peers.
+func (s *session[M]) checkIdentity() (members, error) {
+	var status struct {
+		Member, Cluster hexID
+		Peers           []struct{ ID hexID }
+	}
+	if err := s.api.call(s.ctx, http.MethodGet, "/v1/status", nil, &status); err != nil {
+		return nil, err
+	}
+	if uint64(status.Member) != s.config.Member || uint64(status.Cluster) != s.config.Cluster {
+		err := &WrongSidecarError{URL: s.config.URL, Member: uint64(status.Member), Cluster: uint64(status.Cluster),
+			ExpectedMember: s.config.Member, ExpectedCluster: s.config.Cluster}
+		s.stop(err)
+		return nil, err
+	}
+	known := members{}
+	for _, peer := range status.Peers {
+		known[uint64(peer.ID)] = struct{}{}
+	}
+	return known, nil
+}
+
+// watchClock notes that the process is running. After a suspension it leaves lastTick unchanged, so isLive stays false.
+func (s *session[M]) watchClock() error {
+	ticker := time.NewTicker(clockInterval)
+	defer ticker.Stop()
+	for {
+		now := time.Since(s.began)
+		if !s.isLive() {
+			return s.ctx.Err()
+		}
+		s.lastTick.Store(int64(now))
+		select {
+		case <-ticker.C:
+		case <-s.ctx.Done():
+		}
+	}
+}
+
+// isLive reports whether received messages may be delivered. It ends the session if the process was suspended: a proposal that
+// waited in a socket meanwhile could otherwise overwrite newer writes.
+func (s *session[M]) isLive() bool {
+	if time.Since(s.began)-time.Duration(s.lastTick.Load()) >= maxSuspension {
+		s.end(errSuspended)
+	}
+	return s.ctx.Err() == nil
+}
