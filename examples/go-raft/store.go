@@ -26,6 +26,8 @@ const (
 	// There is a snapshot after so many entries. A follower that is a tenth of them behind needs none.
 	snapshotEvery = 1000
 	noGroup       = 0
+	// Per follower. More would overflow the sidecar's queue, and Raft would send the dropped entries again.
+	maxInflightBytes = 8 << 20
 )
 
 // A command is what an entry of the log has.
@@ -67,7 +69,7 @@ func open(id uint64, urls map[uint64][]string, folder string, join bool) *store 
 	s.wal = must(wal.Open(folder, map[uint64]*raft.MemoryStorage{noGroup: s.storage}))
 	s.restore(must(s.storage.Snapshot()))
 	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.storage, Applied: s.applied,
-		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, CheckQuorum: true, PreVote: true}
+		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, MaxInflightBytes: maxInflightBytes, CheckQuorum: true, PreVote: true}
 	if join || must(s.storage.LastIndex()) > 0 {
 		s.node = raft.RestartNode(config)
 		return s

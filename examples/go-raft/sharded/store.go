@@ -25,6 +25,9 @@ const (
 	initial uint64 = 1
 	// The log is compacted when it has grown to twice its size and this much more, so each byte is rewritten only a few times.
 	compactionBytes = 1 << 20
+	// Per follower. The groups share the sidecar's queue, so they share this limit, down to a minimum that keeps a busy group fast.
+	maxInflightBytes      = 8 << 20
+	minGroupInflightBytes = 128 << 10
 )
 
 // A replica is this member's part of one group.
@@ -71,12 +74,14 @@ func open(layout layout, folder string, electionTicks int) *store {
 		storages[group] = s.newStorage(group)
 	}
 	s.wal = must(wal.Open(folder, storages))
+	inflightBytes := max(maxInflightBytes/s.groups, minGroupInflightBytes)
 	for group := uint64(1); group <= s.groups; group++ {
 		r := &replica{group: group, storage: storages[group]}
 		r.restore(must(r.storage.Snapshot()))
 		r.node = must(raft.NewRawNode(&raft.Config{ID: s.replicaOn(s.local, group), Storage: r.storage, Applied: r.applied,
 			ElectionTick: electionTicks, HeartbeatTick: 1, CheckQuorum: true, PreVote: true,
-			MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, MaxUncommittedEntriesSize: 16 << 20,
+			MaxSizePerMsg: min(1<<20, inflightBytes), MaxInflightMsgs: 256, MaxInflightBytes: inflightBytes,
+			MaxCommittedSizePerReady: 1 << 20, MaxUncommittedEntriesSize: 16 << 20,
 			Logger: quiet{&raft.DefaultLogger{Logger: log.Default()}}}))
 		s.replicas = append(s.replicas, r)
 	}
