@@ -69,6 +69,10 @@ func typeOf(message []byte) uint64 {
 	return kind
 }
 
+func isLargeSnapshot(message []byte) bool {
+	return len(message) > largeSnapshotBytes && typeOf(message) == msgSnap
+}
+
 // snapshotPosition returns the term and index in the metadata of an encoded MsgSnap.
 func snapshotPosition(message []byte) (term, index uint64) {
 	_, snapshot := findField(message, fieldSnapshot)

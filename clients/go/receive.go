@@ -12,6 +12,8 @@ import (
 
 const (
 	bufferBytes = 64 << 10
+	// Covers the usual MaxSizePerMsg of 1 MiB.
+	maxReusedBytes = 2 << 20
 	// Large snapshots of groups that may wait for Raft. They do not count against the backlog's byte limit.
 	maxReceivedSnapshots = 4
 )
@@ -38,19 +40,14 @@ type header struct {
 func (s *session[M]) read(body io.ReadCloser) error {
 	defer body.Close()
 	in := bufio.NewReaderSize(body, bufferBytes)
-	var reused []byte
+	var message []byte
 	for {
 		h, err := readHeader(in)
-		var message []byte
 		if err == nil {
-			if h.length > largeSnapshotBytes {
+			if uint64(cap(message)) < h.length {
 				message = make([]byte, h.length)
-			} else {
-				if uint64(cap(reused)) < h.length {
-					reused = make([]byte, h.length)
-				}
-				message = reused[:h.length]
 			}
+			message = message[:h.length]
 			_, err = io.ReadFull(in, message)
 		}
 		if !s.isLive() {
@@ -60,6 +57,9 @@ func (s *session[M]) read(body io.ReadCloser) error {
 			return fmt.Errorf("GET %s ended: %w", messagesPath, err)
 		}
 		s.deliver(h, message)
+		if len(message) > maxReusedBytes || isLargeSnapshot(message) {
+			message = nil
+		}
 	}
 }
 
@@ -89,7 +89,7 @@ func readHeader(in *bufio.Reader) (h header, err error) {
 }
 
 // deliver passes a message to Raft. It waits for Raft only if the message is ungrouped and not a proposal. The caller reuses the
-// bytes unless there are more than largeSnapshotBytes.
+// bytes unless they are a large snapshot.
 func (s *session[M]) deliver(h header, message []byte) {
 	ctx, kind := s.ctx, typeOf(message)
 	if h.hasSeparateData {
@@ -110,7 +110,7 @@ func (s *session[M]) deliver(h header, message []byte) {
 			defer s.stepping.Unlock()
 			s.step(ctx, envelope)
 		}
-	case kind == msgSnap && len(message) > largeSnapshotBytes:
+	case isLargeSnapshot(message):
 		select {
 		case s.snapshotSlots <- struct{}{}:
 		case <-ctx.Done():

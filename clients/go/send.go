@@ -43,7 +43,7 @@ func (c *Client[M]) encode(s *session[M], frames []frame, envelope Envelope[M]) 
 	message, err := c.codec.Marshal(envelope.Message)
 	f := frame{route: to.route, message: message}
 	if description.SnapshotBytes > 0 || typeOf(message) == msgSnap {
-		if err == nil && len(message) > largeSnapshotBytes {
+		if err == nil && isLargeSnapshot(message) {
 			c.enqueueLargeSnapshot(s, to, func() ([]byte, error) { return message, nil })
 			return frames
 		}
