@@ -8,8 +8,7 @@ import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 TIMEOUT_SECONDS = 5
-# Keeps the largest MsgApp below the sidecar's limit for a JSON message.
-MAX_BODY_BYTES = 8 * 1024
+MAX_BODY_BYTES = 1 << 20
 
 
 class Request:
@@ -94,7 +93,7 @@ class _Server(ThreadingHTTPServer):
     request_queue_size = 128
 
 
-def start(address: str, inbox: queue.Queue):
+def start(address: str, inbox: queue.SimpleQueue):
     """Serves clients in the background, and puts a Request into the node's inbox for each of their requests."""
     host, _, port = address.rpartition(":")
     server = _Server((host, int(port)), _Handler)

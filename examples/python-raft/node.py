@@ -6,6 +6,7 @@ clients (api.py). docs/guides/your-raft-library.md starts three members.
 """
 
 import argparse
+import itertools
 import json
 import logging
 import os
@@ -26,7 +27,6 @@ log = logging.getLogger("node")
 
 TICK_SECONDS = 0.1
 SNAPSHOT_EVERY = 1000  # entries
-MAX_INBOX = 1024
 # Raft gives up a transfer after one election timeout. The sidecar waits longer, 5 s by default.
 HANDOVER_SECONDS = 2
 # A supervisor should not restart the node after this exit status.
@@ -37,10 +37,10 @@ class Node:
     """One member. Only the thread of `run` touches its state; other threads put their work into `inbox`."""
 
     def __init__(self, options):
-        self.inbox = queue.Queue(MAX_INBOX)
+        self.inbox = queue.SimpleQueue()  # Client requests, and None when the sidecar client has something.
         self.storage = Storage(options.data)
         self.raft = Raft(options.id, self.storage)
-        self.sidecar = Sidecar(options.node, options.id, options.cluster, self.inbox)
+        self.sidecar = Sidecar(options.node, options.id, options.cluster, wake=lambda: self.inbox.put(None))
         # What all members have alike. IDs are hexadecimal, as JSON's keys are strings.
         self.state = {"keys": {}, "members": options.members, "removed": []}
         self.waiting = {}  # The clients' requests that have been proposed, by ID.
@@ -57,15 +57,14 @@ class Node:
         self.sidecar.start()
         next_tick = time.monotonic()
         while not self.has_handed_over():
-            for item in self.take_batch(until=next_tick):
+            for item in itertools.chain(self.take_batch(until=next_tick), self.sidecar.receive()):
                 self.handle(item)
             if time.monotonic() >= next_tick:
                 next_tick = time.monotonic() + TICK_SECONDS
                 self.raft.tick()
                 self.expire_requests()
             for message in self.raft.flush():  # One fsync for the whole batch.
-                if not self.sidecar.send(message):
-                    self.raft.report_unreachable(message.to)
+                self.sidecar.send(message)
             self.apply_committed()
 
     def take_batch(self, until):
@@ -176,7 +175,6 @@ class Node:
 
     def set_peers(self):
         urls = {int(member, 16): url for member, url in self.state["members"].items()}
-        urls.pop(self.raft.id, None)
         self.sidecar.set_peers(urls, [int(member, 16) for member in self.state["removed"]])
 
 

@@ -6,7 +6,7 @@ and has no threads and no clock: the node calls `tick` and `step`, and sends wha
 
 import logging
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from raftpb import Entry, Message
 from storage import Storage
@@ -15,7 +15,10 @@ log = logging.getLogger("raft")
 
 ELECTION_TICKS = 10
 MAX_ENTRIES_PER_MESSAGE = 64
+MAX_BYTES_PER_MESSAGE = 1 << 20
 MAX_ENTRIES_IN_FLIGHT = 256
+# Per follower. More would overflow the sidecar's queue, and the dropped entries would be sent again.
+MAX_BYTES_IN_FLIGHT = 8 << 20
 NOBODY = 0
 
 
@@ -30,9 +33,11 @@ class Progress:
     due: bool = False  # It needs an append, even an empty one.
     snapshot: int = 0  # The index of the snapshot that is on its way to it.
     active: bool = True  # It has responded in this election timeout.
+    in_flight: dict[int, int] = field(default_factory=dict)  # The size of each unacknowledged entry, by index.
 
     def probe(self, next_index: int, paused: bool = False):
         self.next, self.probing, self.paused, self.snapshot = next_index, True, paused, 0
+        self.in_flight.clear()
 
 
 class Raft:
@@ -242,14 +247,16 @@ class Raft:
             self._send("MsgSnap", peer, snapshot=storage.snapshot)
             return
         previous = progress.next - 1
-        has_room = progress.probing or previous - progress.match < MAX_ENTRIES_IN_FLIGHT
-        entries = storage.entries(progress.next, previous + MAX_ENTRIES_PER_MESSAGE) if has_room else []
+        room = min(MAX_BYTES_PER_MESSAGE, MAX_BYTES_IN_FLIGHT - sum(progress.in_flight.values()))
+        has_room = len(progress.in_flight) < MAX_ENTRIES_IN_FLIGHT
+        entries = storage.entries(progress.next, previous + MAX_ENTRIES_PER_MESSAGE, room) if has_room else []
         if entries or progress.due or progress.probing:
             self._send("MsgApp", peer, index=previous, log_term=storage.term_at(previous), entries=entries,
                        commit=storage.commit)
             progress.due, progress.paused = False, progress.probing
             if not progress.probing:
                 progress.next += len(entries)  # Optimistic, which is why Raft wants to hear of lost messages.
+                progress.in_flight.update((entry.index, len(entry.data)) for entry in entries)
 
     def _on_follower_response(self, m, progress):
         progress.active = True
@@ -264,6 +271,7 @@ class Raft:
         elif m.index >= max(progress.match, progress.snapshot):
             progress.match, progress.next = m.index, max(progress.next, m.index + 1)
             progress.probing, progress.paused, progress.snapshot = False, False, 0
+            progress.in_flight = {index: size for index, size in progress.in_flight.items() if index > m.index}
             if m.sender == self._successor and m.index == self.storage.last_index:
                 log.info("sending MsgTimeoutNow to %x", m.sender)
                 self._send("MsgTimeoutNow", m.sender)

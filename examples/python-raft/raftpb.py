@@ -1,7 +1,5 @@
-"""The parts of raft.proto that this node uses, and their encodings."""
+"""The parts of raft.proto that this node uses, and their protobuf encoding."""
 
-import base64
-import json
 from dataclasses import dataclass, field
 
 
@@ -37,45 +35,81 @@ class Message:
     snapshot: Snapshot | None = None
 
 
-# In protobuf's JSON mapping, 64-bit numbers are decimal strings, bytes are base64, and any field may be absent.
-_NUMBERS = {"to": "to", "sender": "from", "term": "term", "index": "index", "log_term": "logTerm",
-            "commit": "commit", "reject_hint": "rejectHint"}
+_ENTRY_TYPES = ["EntryNormal", "EntryConfChange", "EntryConfChangeV2"]
+_MESSAGE_TYPES = {2: "MsgProp", 3: "MsgApp", 4: "MsgAppResp", 5: "MsgVote", 6: "MsgVoteResp", 7: "MsgSnap",
+                  8: "MsgHeartbeat", 9: "MsgHeartbeatResp", 13: "MsgTransferLeader", 14: "MsgTimeoutNow",
+                  17: "MsgPreVote", 18: "MsgPreVoteResp"}
+_TYPE_NUMBERS = {name: number for number, name in _MESSAGE_TYPES.items()}
+_NUMBERS = {2: "to", 3: "sender", 4: "term", 5: "log_term", 6: "index", 8: "commit", 10: "reject", 11: "reject_hint"}
+_TYPE, _ENTRIES, _SNAPSHOT = 1, 7, 9
 
 
-def to_json(message: Message) -> bytes:
-    fields = {key: str(getattr(message, name)) for name, key in _NUMBERS.items()}
-    entries = [{"Type": e.type, "Term": str(e.term), "Index": str(e.index), "Data": base64.b64encode(e.data).decode()}
-               for e in message.entries]
-    return json.dumps({"type": message.type, "reject": message.reject, "entries": entries, **fields}).encode()
+def encode_frame(message: Message) -> list[bytes]:
+    """Returns the length and the message in parts, so that snapshot data is not copied."""
+    head = _field(_TYPE, _TYPE_NUMBERS[message.type])
+    head += b"".join(_field(number, getattr(message, name)) for number, name in _NUMBERS.items())
+    head += b"".join(_field(_ENTRIES, _field(1, _ENTRY_TYPES.index(e.type)) + _field(2, e.term) + _field(3, e.index)
+                            + _field(4, e.data)) for e in message.entries)
+    data = b""
+    if snapshot := message.snapshot:
+        data = snapshot.data
+        prefix = _field(2, _field(2, snapshot.index) + _field(3, snapshot.term)) + _bytes_header(1, len(data))
+        head += _bytes_header(_SNAPSHOT, len(prefix) + len(data)) + prefix
+    return [(len(head) + len(data)).to_bytes(8) + head, data]
 
 
-def from_json(line: bytes) -> Message:
-    fields = json.loads(line)
-    message = Message(fields["type"], reject=fields.get("reject", False),
-                      **{name: int(fields.get(key, 0)) for name, key in _NUMBERS.items()})
-    for e in fields.get("entries", []):
-        message.entries.append(Entry(base64.b64decode(e.get("Data", "")), e.get("Type", "EntryNormal"),
-                                     int(e.get("Term", 0)), int(e.get("Index", 0))))
-    if message.type == "MsgSnap":
-        metadata = fields["snapshot"]["metadata"]
-        message.snapshot = Snapshot(int(metadata["index"]), int(metadata["term"]))
-    return message
-
-
-def snapshot_frame(message: Message) -> bytes:
-    """Encodes a MsgSnap, without its data, as a binary frame. POST /v1/snapshots does not take JSON."""
-    msg_snap = 7
-    metadata = _field(2, message.snapshot.index) + _field(3, message.snapshot.term)
-    encoded = (_field(1, msg_snap) + _field(2, message.to) + _field(3, message.sender) + _field(4, message.term)
-               + _field(9, _field(2, metadata)))
-    return len(encoded).to_bytes(8, "big") + encoded
+def decode(encoded: bytes) -> Message:
+    """Raises ValueError if the message is malformed or has a type that this node does not use."""
+    try:
+        pairs = list(_parse(encoded))
+        fields = dict(pairs)
+        message = Message(_MESSAGE_TYPES[fields.get(_TYPE, 0)],
+                          **{name: int(fields.get(number, 0)) for number, name in _NUMBERS.items()})
+        for e in (dict(_parse(value)) for number, value in pairs if number == _ENTRIES):
+            message.entries.append(Entry(bytes(e.get(4, b"")), _ENTRY_TYPES[e.get(1, 0)], e.get(2, 0), e.get(3, 0)))
+        if message.type == "MsgSnap":
+            snapshot = dict(_parse(fields[_SNAPSHOT]))
+            metadata = dict(_parse(snapshot[2]))
+            message.snapshot = Snapshot(metadata.get(2, 0), metadata.get(3, 0), bytes(snapshot.get(1, b"")))
+        return message
+    except (LookupError, TypeError) as error:
+        raise ValueError(f"malformed or unsupported message: {error!r}") from None
 
 
 def _field(number: int, value: int | bytes) -> bytes:
     if isinstance(value, int):
         return _varint(number << 3) + _varint(value)
-    return _varint(number << 3 | 2) + _varint(len(value)) + value
+    return _bytes_header(number, len(value)) + value
+
+
+def _bytes_header(number: int, length: int) -> bytes:
+    return _varint(number << 3 | 2) + _varint(length)
 
 
 def _varint(value: int) -> bytes:
     return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + _varint(value >> 7)
+
+
+def _parse(encoded):
+    """Yields the number and the value of each field. A length-delimited value is a view, not a copy."""
+    view, at = memoryview(encoded), 0
+
+    def varint():
+        nonlocal at
+        value = 0
+        for shift in range(0, 70, 7):
+            value, at = value | (view[at] & 0x7F) << shift, at + 1
+            if view[at - 1] < 0x80:
+                return value
+        raise ValueError(f"varint before offset {at} is too long")
+
+    while at < len(view):
+        tag = varint()
+        if tag & 7 == 0:
+            yield tag >> 3, varint()
+            continue
+        length = varint() if tag & 7 == 2 else {1: 8, 5: 4}[tag & 7]
+        if at + length > len(view):
+            raise ValueError(f"field {tag >> 3} is truncated")
+        yield tag >> 3, view[at:at + length]
+        at += length

@@ -1,33 +1,45 @@
-"""A client for the sidecar's HTTP API. It follows the rules in docs/reference/verify-node.md.
+"""A client for the sidecar's HTTP API. It implements the client contract in docs/reference/verify-node.md.
 
-The node calls `send` and `set_peers`, which never block. Background threads make the requests, reconnect after a
-failure, and put into the node's inbox what it has to act on: a Message, or one of the four reports below.
+The node calls `send`, `set_peers` and `receive`, which never block. Background threads make the requests. One
+condition variable guards all state of the client and its session; no thread holds it during I/O.
 """
 
 import contextlib
 import http.client
 import json
 import logging
-import queue
 import socket
 import threading
 import time
 import urllib.parse
-from dataclasses import dataclass
+from collections import deque
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
+from dataclasses import dataclass, field
 
 import raftpb
 
 log = logging.getLogger("sidecar")
 
-RETRY_SECONDS = 0.2
-# Longer than the sidecar's --peer-snapshot-timeout, for which it may stop reading a snapshot.
-TIMEOUT_SECONDS = 60
-MAX_QUEUED_MESSAGES = 4096
-# Heartbeats cannot overtake what is already in the socket's buffer, so keep that small.
-RECEIVE_BUFFER_BYTES = 128 * 1024
+MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.1, 1
+REQUEST_TIMEOUT_SECONDS = 5
+# Below etcd's read timeout of 5 s, which discards what a suspended process has left in its sockets.
+MAX_SUSPENSION_SECONDS = 4
+WARN_INTERVAL_SECONDS = 5
+# The limit of each queue: twice Raft's in-flight limit.
+MAX_QUEUED_BYTES = 16 << 20
+# Added to the size of each message, so that a byte limit also bounds small messages.
+OVERHEAD_BYTES = 1024
+MAX_PENDING_SNAPSHOTS = 256
+MAX_FRAME_BYTES = 1 << 40
+WRITE_BYTES = 64 << 10
+# Heartbeats cannot overtake what is already in a socket's buffer.
+SOCKET_BUFFER_BYTES = 128 << 10
+INVALID_PEERS_STATUSES = (400, 409, 413, 415)
+FRAMES = {"Content-Type": "application/octet-stream"}
 
 
-@dataclass
+@dataclass(frozen=True)
 class Unreachable:
     """Messages to this peer were probably lost."""
 
@@ -36,7 +48,7 @@ class Unreachable:
 
 @dataclass
 class SnapshotResult:
-    """Comes exactly once for each snapshot that was sent."""
+    """Reported exactly once for each sent snapshot."""
 
     peer: int
     succeeded: bool
@@ -55,202 +67,450 @@ class Stop:
 
 
 class SidecarError(Exception):
-    """The sidecar rejected a request, or belongs to another member."""
+    """The sidecar rejected or ended a request."""
+
+    def __init__(self, text, status=None):
+        super().__init__(text)
+        self.status = status
 
 
-FAILURES = (OSError, http.client.HTTPException, SidecarError)
+FAILURES = (OSError, ValueError, http.client.HTTPException, SidecarError)
+
+
+@dataclass
+class _Peers:
+    urls: dict[int, str]
+    removed: list[int]
+    result: Future = field(default_factory=Future)
+
+    def resolve(self, error=None):
+        if not self.result.done():
+            self.result.set_exception(error) if error else self.result.set_result(None)
 
 
 class Sidecar:
-    def __init__(self, url: str, member: int, cluster: int, inbox: queue.Queue):
-        """The inbox should be bounded: while it is full, the client stops reading, and the peers slow down."""
-        self._address = urllib.parse.urlsplit(url).netloc
-        self._identity = (member, cluster)
-        self._inbox = inbox
-        self._outbox = queue.Queue(MAX_QUEUED_MESSAGES)
-        self._peers_due = threading.Event()
-        self._lock = threading.Lock()  # Guards the fields below.
-        self._peers = {}
-        self._removed = []
-        self._awaiting_snapshot = set()  # The peers for which a SnapshotResult is owed.
+    def __init__(self, url: str, member: int, cluster: int, wake: Callable[[], None]):
+        """`wake` is called when `receive` has something to return. It must not block."""
+        self.address = urllib.parse.urlsplit(url).netloc
+        self.identity = (member, cluster)
+        self.wake = wake
+        self.changed = threading.Condition()
+        self.desired_peers = self.accepted_peers = None
+        self._session = None
+        self._reports = []
+        self._warnings = {}
 
     def start(self):
-        """Connects now, or as soon as there is a sidecar. Call `set_peers` first."""
-        for task in self._send_messages, self._receive_messages, self._watch_events, self._update_peers:
-            threading.Thread(target=self._repeat, args=[task], daemon=True).start()
+        """Connects as soon as the sidecar is available, and reconnects whenever it is lost."""
+        threading.Thread(target=self._run_sessions, daemon=True).start()
 
-    def send(self, message: raftpb.Message) -> bool:
-        """Queues a message. Returns False if the queue is full: then report the peer to Raft as unreachable."""
-        if message.type == "MsgSnap":
-            with self._lock:
-                self._awaiting_snapshot.add(message.to)
-            threading.Thread(target=self._send_snapshot, args=[message], daemon=True).start()
-            return True
-        try:
-            self._outbox.put_nowait(message)
-            return True
-        except queue.Full:
+    def send(self, message: raftpb.Message):
+        """Queues a message of any size. If it is dropped, `receive` returns a report."""
+        with self.changed:
+            if not (self._session and self._session.offer(message)):
+                self.report(SnapshotResult(message.to, False) if message.type == "MsgSnap" else Unreachable(message.to))
+
+    def receive(self) -> Iterator[raftpb.Message | Unreachable | SnapshotResult | Draining | Stop]:
+        """Yields the waiting reports and messages. While the node does not call this, its peers get backpressure."""
+        with self.changed:
+            reports, self._reports, session = self._reports, [], self._session
+            messages = session.received.drain() if session else []
+            if messages:
+                self.changed.notify_all()
+        yield from reports
+        yield from (message for message in messages if session.is_live())
+
+    def set_peers(self, urls: dict[int, str], removed: list[int]) -> Future:
+        """Sets the members' peer URLs and the IDs of removed members. The client retries until the sidecar has them.
+
+        The future completes then, or when a later call replaces the set. If the set is invalid, the future fails and
+        the last accepted set applies.
+        """
+        peers = _Peers(dict(urls), list(removed))
+        with self.changed:
+            replaced, self.desired_peers = self.desired_peers, peers
+            if replaced:
+                replaced.resolve()
+            self.changed.notify_all()
+        return peers.result
+
+    def report(self, report):
+        with self.changed:
+            if not isinstance(report, Unreachable) or report not in self._reports:
+                self._reports.append(report)
+                self.wake()
+
+    def warn(self, text, *arguments):
+        """Logs each text at most once per interval."""
+        with self.changed:
+            due, suppressed = self._warnings.get(text, (0, 0))
+            is_due = time.monotonic() >= due
+            self._warnings[text] = (time.monotonic() + WARN_INTERVAL_SECONDS, 0) if is_due else (due, suppressed + 1)
+        if is_due:
+            log.warning(text + (f" ({suppressed} similar messages suppressed)" if suppressed else ""), *arguments)
+
+    def _run_sessions(self):
+        backoff, is_outage = MIN_BACKOFF_SECONDS, False
+        while True:
+            session = _Session(self)
+            try:
+                readers = session.open()
+            except FAILURES as error:
+                session.end(error)
+                if not is_outage:
+                    log.warning("cannot connect to the sidecar; retrying: %s", session.error)
+            else:
+                if is_outage:
+                    log.info("connected to the sidecar")
+                began = time.monotonic()
+                with self.changed:
+                    self._session = session
+                    session.run(readers)
+                    self.changed.wait_for(lambda: session.error)
+                    self._session = None
+                log.warning("lost the connection to the sidecar; reconnecting: %s", session.error)
+                if time.monotonic() - began > MAX_BACKOFF_SECONDS:
+                    backoff = MIN_BACKOFF_SECONDS
+            if session.is_final:
+                return
+            is_outage = True
+            time.sleep(backoff)
+            backoff = min(2 * backoff, MAX_BACKOFF_SECONDS)
+
+
+class _Queue:
+    """A queue with a byte limit. When it is empty, it has room for an item of any size."""
+
+    def __init__(self):
+        self.items, self.bytes = deque(), 0
+
+    def has_room(self, size):
+        return not self.items or self.bytes + size + OVERHEAD_BYTES <= MAX_QUEUED_BYTES
+
+    def push(self, item, size):
+        self.items.append((item, size))
+        self.bytes += size + OVERHEAD_BYTES
+
+    def pop(self):
+        item, size = self.items.popleft()
+        self.bytes -= size + OVERHEAD_BYTES
+        return item
+
+    def drain(self):
+        return [self.pop() for _ in range(len(self.items))]
+
+
+class _Session:
+    """One attachment to the sidecar. When one of its requests ends, all end, and every queued message is discarded."""
+
+    def __init__(self, client):
+        self.error = None
+        self.is_final = False
+        self.received = _Queue()
+        self._client, self._changed = client, client.changed
+        self._sockets = set()
+        self._last_tick = time.monotonic()
+        self._known_peers = set()  # The members that the sidecar certainly has.
+        self._urgent, self._bulk = {}, {}  # The nonempty queue of each peer.
+        self._recipients = set()
+        self._unsent_snapshots = []
+        self._pending_snapshots = []  # Unsent or sent, and without a result.
+
+    def open(self):
+        """Returns the two responses that carry messages."""
+        self._spawn(self._watch_clock)
+        status = json.loads(self._call("GET", "/v1/status"))
+        if (int(status["member"], 16), int(status["cluster"], 16)) != self._client.identity:
+            self._stop(f"the sidecar at {self._client.address} belongs to member {status['member']}"
+                       f" in cluster {status['cluster']}")
+        self._known_peers = {int(peer["id"], 16) for peer in status["peers"]}
+        # Events come first, so that no report about this session's messages is missed.
+        events = _parse_events(self._stream("/v1/events"))
+        next(events)  # run
+        self._spawn(self._read_events, events)
+        return [self._stream(path + "?snapshot-data=inline") for path in ("/v1/messages", "/v1/messages/snapshots")]
+
+    def run(self, readers):
+        for response in readers:
+            self._spawn(self._read_messages, response)
+        for task in self._write_messages, self._write_snapshots, self._update_peers:
+            self._spawn(task)
+
+    def end(self, error):
+        with self._changed:
+            if self.error:
+                return
+            self.error = error
+            for each in self._sockets:
+                with contextlib.suppress(OSError):  # The sidecar may have closed it.
+                    each.shutdown(socket.SHUT_RDWR)
+                each.close()
+            for queue in self.received.items, self._urgent, self._bulk, self._unsent_snapshots:
+                queue.clear()
+            for peer in self._recipients:
+                self._client.report(Unreachable(peer))
+            for snapshot in list(self._pending_snapshots):
+                self._complete_snapshot(snapshot, succeeded=False)
+            self._changed.notify_all()
+
+    def is_live(self):
+        """Ends the session after a suspension: a proposal that waited meanwhile could overwrite newer writes."""
+        if time.monotonic() - self._last_tick >= MAX_SUSPENSION_SECONDS:
+            self.end(SidecarError(f"the process was suspended for {MAX_SUSPENSION_SECONDS} s or more"))
+        return not self.error
+
+    def _watch_clock(self):
+        while (now := time.monotonic()) and self.is_live():
+            self._last_tick = now
+            time.sleep(0.25)
+
+    def _stop(self, reason):
+        self.is_final = True
+        self._client.report(Stop(reason))
+        raise SidecarError(reason)
+
+    def _spawn(self, task, *arguments):
+        def run():
+            try:
+                task(*arguments)
+            except FAILURES as error:
+                self.end(SidecarError(str(error)))  # Without the traceback, whose frames refer to messages.
+
+        threading.Thread(target=run, daemon=True).start()
+
+    def _await(self, condition):
+        """Returns the first true result of the condition. The caller holds the lock."""
+        result = self._changed.wait_for(lambda: self.error or condition())
+        if self.error:
+            raise SidecarError("the session has ended")
+        return result
+
+    # Sending
+
+    def offer(self, message):
+        """Returns False if the message is dropped. The caller holds the lock."""
+        if self.error:
             return False
+        if message.type == "MsgSnap":
+            if len(self._pending_snapshots) >= MAX_PENDING_SNAPSHOTS:
+                self._client.warn("dropped a snapshot to %x: too many are waiting", message.to)
+                return False
+            self._unsent_snapshots.append(message)
+            self._pending_snapshots.append(message)
+        else:
+            frame = b"".join(raftpb.encode_frame(message))
+            queues = self._bulk if message.type in ("MsgApp", "MsgProp") else self._urgent
+            queue = queues.setdefault(message.to, _Queue())
+            if not queue.has_room(len(frame)):
+                self._client.warn("dropped a message to %x: the send queue is full; limit Raft's entries in flight"
+                                  " (MAX_BYTES_IN_FLIGHT) to 8 MiB per follower", message.to)
+                return False
+            queue.push(frame, len(frame))
+            self._recipients.add(message.to)
+        self._changed.notify_all()
+        return True
 
-    def set_peers(self, urls: dict[int, str], removed: list[int]):
-        """Sets the other members' peer URLs, and the IDs of the members that were removed."""
-        with self._lock:
-            self._peers, self._removed = dict(urls), list(removed)
-        self._peers_due.set()
+    def _is_held(self, peer):
+        desired = self._client.desired_peers
+        return desired and peer in desired.urls and peer not in self._known_peers
 
-    # Messages
+    def _next_frames(self):
+        """Dequeues about one write: urgent messages first, and peers in turn."""
+        frames = bytearray()
+        for queues in self._urgent, self._bulk:
+            while len(frames) < WRITE_BYTES and (ready := [peer for peer in queues if not self._is_held(peer)]):
+                queue = queues.pop(ready[0])
+                frames += queue.pop()
+                if queue.items:
+                    queues[ready[0]] = queue
+        return frames
 
-    def _send_messages(self, connection):
-        """Writes all messages to one chunked request, which ends only when the connection breaks."""
-        recipients = set()
-
+    def _write_messages(self):
         def chunks():
             while True:
-                batch = [self._outbox.get(), *(self._outbox.get() for _ in range(self._outbox.qsize()))]
-                recipients.update(message.to for message in batch)
-                yield b"".join(raftpb.to_json(message) + b"\n" for message in batch)
+                with self._changed:
+                    frames = self._await(self._next_frames)
+                yield frames
 
-        try:
-            connection.request("POST", "/v1/messages", chunks(), {"Content-Type": "application/json"})
-        finally:
-            # The sidecar reports what it drops, but cannot know what never reached it.
-            for peer in recipients:
-                self._inbox.put(Unreachable(peer))
+        def watch(sock):
+            sock.recv(1)  # Returns when the sidecar responds or disconnects, which an idle writer would not notice.
+            raise SidecarError("POST /v1/messages ended")
 
-    def _receive_messages(self, connection):
-        connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
-        for line in _stream(connection, "/v1/messages", "application/json"):
-            message = raftpb.from_json(line)
-            # On this thread, so that the entries that follow a snapshot cannot overtake it.
-            if message.type != "MsgSnap" or self._fetch_snapshot(message.snapshot):
-                self._inbox.put(message)
+        connection = self._connect(timeout=None)
+        self._spawn(watch, connection.sock)
+        connection.request("POST", "/v1/messages", chunks(), FRAMES)
 
-    # Snapshots
-
-    def _send_snapshot(self, message):
-        try:
-            with self._connect() as connection:
-                body = raftpb.snapshot_frame(message) + message.snapshot.data
-                _request(connection, "POST", "/v1/snapshots", body, "application/octet-stream").read()
-            # The sidecar has the data. An event will say whether the peer has received it.
-        except FAILURES as error:
-            log.warning("cannot send a snapshot to %x: %r", message.to, error)
-            self._report_snapshot(message.to, succeeded=False)
-
-    def _fetch_snapshot(self, snapshot) -> bool:
-        """Fills in the data, which the sidecar has stored. If that fails, the leader sends the snapshot again."""
-        path = f"/v1/snapshots/{snapshot.term}-{snapshot.index}"
-        try:
-            with self._connect() as connection:
-                snapshot.data = _request(connection, "GET", path).read()
-                _request(connection, "DELETE", path).read()
-            return True
-        except FAILURES as error:
-            log.warning("cannot fetch %s: %r", path, error)
-            return False
-
-    def _report_snapshot(self, peer, succeeded):
-        with self._lock:
-            if peer not in self._awaiting_snapshot:
-                return
-            self._awaiting_snapshot.remove(peer)
-        self._inbox.put(SnapshotResult(peer, succeeded))
-
-    # Events and peers
-
-    def _watch_events(self, connection):
-        name = None
-        for line in _stream(connection, "/v1/events", "text/event-stream"):
-            field, _, value = line.decode().partition(":")
-            if field == "event":
-                name = value.strip()
-            elif field == "data":
-                self._handle_event(name, json.loads(value))
-
-    def _handle_event(self, name, data):
-        match name:
-            case "run" | "missed":
-                self._resynchronize()
-            case "unreachable":
-                self._inbox.put(Unreachable(int(data["peer"], 16)))
-            case "snapshot-status":
-                self._report_snapshot(int(data["peer"], 16), data["status"] == "finish")
-            case "draining":
-                self._inbox.put(Draining())
-            case "member-removed":
-                self._inbox.put(Stop("this member was removed: " + data["reason"]))
-
-    def _resynchronize(self):
-        """Assumes that the sidecar has restarted and lost everything.
-
-        Every event stream begins with "run", so this also covers the events that were missed between two streams.
-        """
-        with self._lock:
-            peers, awaiting_snapshot = list(self._peers), list(self._awaiting_snapshot)
-        for peer in awaiting_snapshot:
-            self._report_snapshot(peer, succeeded=False)
-        for peer in peers:
-            self._inbox.put(Unreachable(peer))
-        self._peers_due.set()
-
-    def _update_peers(self, connection):
-        """Takes a new connection for each change, because the sidecar closes idle ones."""
-        self._peers_due.clear()
-        with self._lock:
-            body = {"peers": {f"{peer:x}": {"urls": [url]} for peer, url in self._peers.items()},
-                    "removed": [f"{member:x}" for member in self._removed]}
-        _request(connection, "PUT", "/v1/peers", json.dumps(body).encode()).read()
-        connection.close()
-        self._peers_due.wait()
-
-    # Connections
-
-    def _repeat(self, task):
-        """Runs a task on a new connection whenever it has ended, for example because the sidecar restarts."""
-        last_error = None
+    def _write_snapshots(self):
+        """Posts each snapshot on a request of its own, so that heartbeats do not wait behind it."""
         while True:
+            with self._changed:
+                message = self._await(lambda: next((m for m in self._unsent_snapshots if not self._is_held(m.to)), None))
+                _remove(self._unsent_snapshots, message)
             try:
-                with self._connect() as connection:
-                    task(connection)
-                last_error = None
+                parts = raftpb.encode_frame(message)
+                headers = {**FRAMES, "Content-Length": sum(map(len, parts))}
+                counts = json.loads(self._call("POST", "/v1/messages", parts, headers, timeout=None))
+                if counts["accepted"] + counts["dropped"] != 1:
+                    raise SidecarError("the sidecar ended the request before it had read the snapshot")
             except FAILURES as error:
-                if repr(error) != last_error:
-                    last_error = repr(error)
-                    log.warning("%s: %s; retrying", task.__name__.strip("_"), last_error)
-                time.sleep(RETRY_SECONDS)
+                self._client.warn("failed to send a snapshot to %x: %s", message.to, error)
+                self._complete_snapshot(message, succeeded=False)
+            message = parts = None
 
-    @contextlib.contextmanager
-    def _connect(self):
-        """Connects, and checks that it is this member's sidecar: another one would send in another member's name."""
-        with contextlib.closing(http.client.HTTPConnection(self._address, timeout=TIMEOUT_SECONDS)) as connection:
-            connection.auto_open = False  # No reconnecting without this check.
-            connection.connect()
-            status = json.load(_request(connection, "GET", "/v1/status"))
-            if (int(status["member"], 16), int(status["cluster"], 16)) != self._identity:
-                reason = f"the sidecar at {self._address} is member {status['member']} of cluster {status['cluster']}"
-                self._inbox.put(Stop(reason))
-                raise SidecarError(reason)
-            yield connection
+    def _complete_snapshot(self, message, succeeded):
+        with self._changed:
+            if _remove(self._pending_snapshots, message):
+                self._client.report(SnapshotResult(message.to, succeeded))
+
+    # Receiving
+
+    def _read_messages(self, response):
+        while True:
+            self._read_message(response)
+
+    def _read_message(self, response):
+        word = _read(response, 8)
+        if has_separate_data := word == b"SEPARATE":
+            word = _read(response, 16)[-8:]
+        if has_group := word == b"ENVELOPE":
+            word = _read(response, 24)[-8:]
+        if (length := int.from_bytes(word)) > MAX_FRAME_BYTES:
+            raise SidecarError(f"frame length {length} exceeds the limit of 1 TiB")
+        encoded = _read(response, length)
+        try:
+            message = raftpb.decode(encoded)
+        except ValueError as error:
+            self._client.warn("dropped a received message: cannot decode it: %s", error)
+            return
+        if has_group:
+            self._client.warn("dropped a received message: it belongs to a group")
+        elif has_separate_data:
+            log.error("dropped a received snapshot: it has separate data besides its own")
+            self._call("DELETE", f"/v1/snapshots/{message.snapshot.term}-{message.snapshot.index}")
+        else:
+            # Proposals share this queue, because this Raft never blocks on one. `receive` checks for a suspension.
+            with self._changed:
+                self._await(lambda: self.received.has_room(length))
+                self.received.push(message, length)
+                if len(self.received.items) == 1:
+                    self._client.wake()
+
+    def _read_events(self, events):
+        for name, data in events:
+            match name:
+                case "unreachable":
+                    self._client.report(Unreachable(int(data["peer"], 16)))
+                case "snapshot-status":
+                    peer, succeeded = int(data["peer"], 16), data["status"] == "finish"
+                    if not succeeded:
+                        self._client.warn("failed to send a snapshot to %x: %s", peer, data.get("error"))
+                    with self._changed:
+                        oldest = next((m for m in self._pending_snapshots if m.to == peer), None)
+                        self._complete_snapshot(oldest, succeeded)
+                case "message-dropped":
+                    self._client.warn(f"the sidecar dropped a message ({data['reason']}): %s", data.get("error"))
+                case "draining":
+                    self._client.report(Draining())
+                case "member-removed":
+                    self._stop("this member was removed: " + data["reason"])
+                case "missed":
+                    raise SidecarError("missed events of the sidecar, which may include reports for Raft")
+
+    # Peers
+
+    def _update_peers(self):
+        client, acknowledged, backoff = self._client, None, MIN_BACKOFF_SECONDS
+        while True:
+            with self._changed:
+                peers = self._await(lambda: client.desired_peers is not acknowledged and client.desired_peers)
+                # From now on, the sidecar may have forgotten the members that this set omits.
+                self._known_peers &= peers.urls.keys()
+            body = {"peers": {f"{peer:x}": {"urls": [url]} for peer, url in peers.urls.items()},
+                    "removed": [f"{member:x}" for member in peers.removed]}
+            acknowledged = None
+            try:
+                self._call("PUT", "/v1/peers", json.dumps(body), {"Content-Type": "application/json"})
+            except FAILURES as error:
+                if getattr(error, "status", None) not in INVALID_PEERS_STATUSES:
+                    client.warn("failed to update peers; retrying: %s", error)
+                    time.sleep(backoff)
+                    backoff = min(2 * backoff, MAX_BACKOFF_SECONDS)
+                    continue
+                log.error("failed to update peers: the set is invalid: %s", error)
+                with self._changed:
+                    peers.resolve(error)
+                    if client.accepted_peers is peers:
+                        client.accepted_peers = None
+                    if client.desired_peers is peers:
+                        client.desired_peers = client.accepted_peers
+                    self._changed.notify_all()
+            else:
+                with self._changed:
+                    peers.resolve()
+                    client.accepted_peers = acknowledged = peers
+                    self._known_peers, backoff = set(peers.urls), MIN_BACKOFF_SECONDS
+                    self._changed.notify_all()
+
+    # HTTP
+
+    def _connect(self, timeout):
+        connection = http.client.HTTPConnection(self._client.address, timeout=REQUEST_TIMEOUT_SECONDS)
+        connection.auto_open = False
+        connection.connect()
+        with self._changed:
+            if self.error:
+                connection.close()
+                raise SidecarError("the session has ended")
+            self._sockets.add(connection.sock)
+            connection.sock.settimeout(timeout)
+            for option in socket.SO_RCVBUF, socket.SO_SNDBUF:
+                connection.sock.setsockopt(socket.SOL_SOCKET, option, SOCKET_BUFFER_BYTES)
+        return connection
+
+    def _call(self, method, path, body=None, headers={}, timeout=REQUEST_TIMEOUT_SECONDS):
+        with contextlib.closing(self._connect(timeout)) as connection:
+            sock = connection.sock
+            try:
+                return _request(connection, method, path, body, headers).read()
+            finally:
+                with self._changed:
+                    self._sockets.discard(sock)
+
+    def _stream(self, path):
+        connection = self._connect(REQUEST_TIMEOUT_SECONDS)
+        sock = connection.sock
+        response = _request(connection, "GET", path)
+        sock.settimeout(None)
+        return response
 
 
-def _request(connection, method, path, body=None, media_type="application/json"):
-    headers = {"Content-Type": media_type} if body else {}
+def _request(connection, method, path, body=None, headers={}):
     connection.request(method, path, body, headers)
-    return _response(connection, f"{method} {path}")
-
-
-def _stream(connection, path, media_type):
-    """Yields the lines of a response that has no end, and raises an error if it ends anyway."""
-    connection.sock.settimeout(None)
-    connection.request("GET", path, headers={"Accept": media_type})
-    for line in _response(connection, f"GET {path}"):
-        if line.endswith(b"\n"):  # A broken connection can cut the last line short.
-            yield line
-    raise SidecarError(f"GET {path} has ended")
-
-
-def _response(connection, request):
     response = connection.getresponse()
     if response.status >= 300:
-        raise SidecarError(f"{request}: {response.status} {response.read().decode().strip()}")
+        raise SidecarError(f"{method} {path}: {response.status} {response.read().decode().strip()}", response.status)
     return response
+
+
+def _read(response, length):
+    buffer = bytearray(length)
+    if length and response.readinto(buffer) < length:
+        raise SidecarError("GET /v1/messages ended")
+    return buffer
+
+
+def _parse_events(response):
+    name = None
+    for line in response:
+        key, _, value = line.decode().partition(":")
+        if key == "event":
+            name = value.strip()
+        elif key == "data":
+            yield name, json.loads(value)
+    raise SidecarError("GET /v1/events ended")
+
+
+def _remove(items, item):
+    """Removes an item by identity, because equal snapshots need a report each. Returns whether it was there."""
+    position = next((i for i, each in enumerate(items) if each is item), None)
+    return position is not None and items.pop(position) is item

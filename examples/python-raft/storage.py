@@ -1,5 +1,6 @@
 """What Raft must not forget in a crash, in one SQLite database."""
 
+import math
 import sqlite3
 from pathlib import Path
 
@@ -41,9 +42,15 @@ class Storage:
         row = self._db.execute("SELECT term FROM entries WHERE idx = ?", [index]).fetchone()
         return row[0] if row else None
 
-    def entries(self, first: int, last: int) -> list[Entry]:
+    def entries(self, first: int, last: int, max_bytes: float = math.inf) -> list[Entry]:
+        """Stops after the entry that reaches `max_bytes`."""
         rows = self._db.execute("SELECT * FROM entries WHERE idx BETWEEN ? AND ? ORDER BY idx", [first, last])
-        return [Entry(*row) for row in rows]
+        entries = []
+        while max_bytes > 0 and (row := rows.fetchone()):
+            entries.append(Entry(*row))
+            max_bytes -= len(entries[-1].data)
+        rows.close()
+        return entries
 
     def append(self, entry: Entry):
         """Adds an entry. If the log has one of another term at that index, it is cut off there first."""
