@@ -7,6 +7,8 @@
 // for a sidecar that is away. With -beats it ends when N of its own have received a response; when its member has been removed from
 // the cluster, it ends with status 3. Messages are frames both ways, a u64 length, big-endian, and a raftpb.Message, in one
 // request each that lasts as long as the program.
+//
+// It shows only the wire format. A real node must also follow docs/reference/verify-node.md, as clients/go does.
 package main
 
 import (
@@ -126,7 +128,7 @@ func (n *node) send() error {
 
 // read gives step what comes, until the sidecar ends, or a newer reader takes over.
 func (n *node) read() error {
-	response, err := n.get("/v1/messages")
+	response, err := n.get("/v1/messages?snapshot-data=inline")
 	if err != nil {
 		return err
 	}
@@ -137,7 +139,7 @@ func (n *node) read() error {
 		if err := binary.Read(in, binary.BigEndian, &length); err != nil {
 			return err
 		}
-		data := make([]byte, length) // at most 512 MiB, by the sidecar's limit
+		data := make([]byte, length) // A snapshot can have any size.
 		if _, err := io.ReadFull(in, data); err != nil {
 			return err
 		}
