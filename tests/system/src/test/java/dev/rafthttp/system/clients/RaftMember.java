@@ -69,6 +69,11 @@ final class RaftMember implements AutoCloseable {
         startSidecar(rafthttp(sidecarArguments(peers, more)));
     }
 
+    /** Starts the sidecar with the C2 compiler, whose intrinsics make the checksums of large snapshots fast. */
+    void startOptimizedSidecar(String... more) {
+        startSidecar(Jvm.rafthttp(List.of(HEAP, "-XX:TieredStopAtLevel=4"), sidecarArguments(peers, more)));
+    }
+
     /** @param announced where the others reach it: {@link #peers}, or a proxy before that */
     void startSidecar(URI announced) {
         startSidecar(rafthttp(sidecarArguments(announced)));

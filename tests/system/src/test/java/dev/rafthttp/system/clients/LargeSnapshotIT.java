@@ -1,0 +1,91 @@
+package dev.rafthttp.system.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.testkit.Checkout;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Toolchains;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A snapshot that is larger than the sidecars' heaps of 128 MiB passes through a client's ordinary send. */
+@Tag("nodes")
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+class LargeSnapshotIT {
+    private static final Path NODES = Checkout.resolve("tests/system/src/test/large-snapshot");
+
+    /** For a machine that is busy with other tests. */
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(10);
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    @FunctionalInterface
+    private interface Node {
+        Command command(URI sidecar, int member, int mib);
+    }
+
+    @Test
+    void shouldArriveUnchangedWhenGoClientSendsOneGibibyte() throws IOException {
+        Path program = directory.resolve("node").toAbsolutePath();
+        Toolchains.go("clients/go/etcdraft", "build", "-o", program, NODES.resolve("node.go"))
+                .check();
+
+        transfer(1024, (sidecar, member, mib) -> Command.of(program, sidecar, member, mib));
+    }
+
+    @Test
+    void shouldArriveUnchangedWhenPythonClientSends256Mebibytes() throws IOException {
+        transfer(
+                256,
+                (sidecar, member, mib) -> Command.of("python3", "-B", NODES.resolve("node.py"), sidecar, member, mib)
+                        .env("PYTHONPATH", Checkout.resolve("examples/python-raft")));
+    }
+
+    private void transfer(int mib, Node node) throws IOException {
+        URI api1 = FreeUrls.next();
+        URI api2 = FreeUrls.next();
+        try (RaftMember one = new RaftMember("1", directory, api1);
+                RaftMember two = new RaftMember("2", directory, api2);
+                ChildProcess sender = node.command(api1, 1, mib).start(directory.resolve("sender.log"));
+                ChildProcess receiver = node.command(api2, 2, mib).start(directory.resolve("receiver.log"))) {
+            one.startOptimizedSidecar("--peer=2=" + two.peers());
+            two.startOptimizedSidecar("--peer=1=" + one.peers());
+
+            await().atMost(TRANSFER_TIMEOUT)
+                    .until(() -> !lines(sender, "report ").isEmpty());
+            assertThat(lines(sender, "report ")).as(sender::output).containsExactly("true");
+            await().atMost(RaftMember.PATIENCE)
+                    .until(() -> !lines(receiver, "received ").isEmpty());
+            assertThat(lines(receiver, "received ")).isEqualTo(lines(sender, "sent "));
+
+            // The end of the session would report the snapshot again if it were still pending.
+            one.killSidecar();
+            one.startSidecar("--peer=2=" + two.peers());
+            await().atMost(RaftMember.PATIENCE)
+                    .until(() -> sender.output().matches("(?s).*report true.*connected to the sidecar.*"));
+            assertThat(lines(sender, "report ")).containsExactly("true");
+        }
+    }
+
+    /** Returns the rest of each line of output that begins with the prefix. */
+    private static List<String> lines(ChildProcess node, String prefix) {
+        return node.output()
+                .lines()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.substring(prefix.length()))
+                .toList();
+    }
+}
