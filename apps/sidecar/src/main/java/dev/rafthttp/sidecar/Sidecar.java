@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.DropReason;
 import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.UrlHost;
@@ -243,6 +244,11 @@ public final class Sidecar implements Service {
     /** How many messages have been handed to the node. */
     public long handedOver() {
         return attachment.status().taken();
+    }
+
+    /** How many of the node's messages were dropped for a reason before they reached the transport. */
+    public long unsent(DropReason reason) {
+        return outgoing.unsent().counts().getOrDefault(reason, 0L);
     }
 
     /**

@@ -1,14 +1,18 @@
 package dev.rafthttp.cli.verify;
 
+import dev.rafthttp.DropReason;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.support.Errors;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.eclipse.jetty.util.IO;
 
 /**
@@ -41,13 +45,13 @@ final class NodeFixture implements AutoCloseable {
             throw new CannotRunException("there is no directory for the sidecar: " + Errors.describe(e), e);
         }
         cluster = new SimulatedCluster(options.withStorage(Storage.in(folder.resolve("peers"))));
-        sidecar = next();
+        sidecar = next(options);
     }
 
-    private Sidecar next() {
+    private Sidecar next(SidecarOptions chosen) {
         runs++;
         Storage storage = Storage.in(folder.resolve("run-" + runs));
-        return new Sidecar(options.withStorage(storage).withGrace(GRACE), requests::before);
+        return new Sidecar(chosen.withStorage(storage).withGrace(GRACE), requests::before);
     }
 
     /** @throws CannotRunException if a URL cannot be bound */
@@ -58,8 +62,25 @@ final class NodeFixture implements AutoCloseable {
 
     /** Kills the sidecar, and starts it again without its directories, as in a container without a volume. */
     void restart() {
-        // Made before, so that the node is alone for as short as possible: it may step down as leader.
-        Sidecar successor = next();
+        replaceWith(next(options));
+    }
+
+    /** As {@link #restart}, but the new sidecar has no peers until the node sets them. */
+    void restartWithoutPeers() {
+        SidecarOptions.Cluster old = options.cluster();
+        replaceWith(next(new SidecarOptions(
+                new SidecarOptions.Cluster(old.id(), old.self(), List.of(), old.names(), old.dialect(), old.version()),
+                options.transport(),
+                options.api(),
+                options.callback(),
+                options.storage(),
+                options.snapshotSourceDir(),
+                options.grace(),
+                options.experiment())));
+    }
+
+    /** The successor is constructed first, so that the outage is short: a leader may step down during it. */
+    private void replaceWith(Sidecar successor) {
         requests.cut();
         sidecar.kill();
         sidecar = successor;
@@ -85,6 +106,22 @@ final class NodeFixture implements AutoCloseable {
     /** How many messages the sidecar has handed to the node since its last start. */
     long handedOver() {
         return sidecar.handedOver();
+    }
+
+    /** How many of the node's messages the sidecar has dropped as {@code unknown_peer} since its last start. */
+    long sentToUnknownPeers() {
+        return sidecar.unsent(DropReason.UNKNOWN_PEER);
+    }
+
+    /** Returns snapshot data of the given size. */
+    SnapshotSource zeros(long bytes) {
+        Path path = folder.resolve("zeros");
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.setLength(bytes);
+        } catch (IOException e) {
+            throw new CannotRunException("cannot create snapshot data: " + Errors.describe(e), e);
+        }
+        return SnapshotSource.of(path);
     }
 
     @Override

@@ -1,22 +1,34 @@
 package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.sidecar.peers.PeersApi;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** The requests that the node makes to its sidecar, over all runs of the sidecar. Can break their connections. Any thread. */
+/** The requests that the node makes to its sidecar, over all runs of the sidecar. Can make them fail. Thread-safe. */
 final class NodeRequests extends Awaited {
+    /** A frame whose message ends inside its first field. */
+    private static final byte[] INVALID_FRAME = {0, 0, 0, 0, 0, 0, 0, 2, 8, (byte) 0x80};
+
+    private final AtomicBoolean isInvalidFrameDue = new AtomicBoolean();
     private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
     private final Map<Kind, Set<EndPoint>> open = new EnumMap<>(Kind.class);
     private boolean isKnownBeforeSending;
+    private boolean inlinesSnapshotData;
+    private int failingPeerUpdates;
     private long lastNanos = System.nanoTime();
 
     /** What a node asks for. */
@@ -24,6 +36,8 @@ final class NodeRequests extends Awaited {
         STATUS("GET /v1/status"),
         SEND("POST /v1/messages"),
         READ("GET /v1/messages"),
+        READ_SNAPSHOTS("GET /v1/messages/snapshots"),
+        SNAPSHOT_DATA("a request for /v1/snapshots/ID"),
         EVENTS("GET /v1/events"),
         PEERS("PUT /v1/peers");
 
@@ -34,6 +48,9 @@ final class NodeRequests extends Awaited {
         }
 
         static Optional<Kind> of(String method, String path) {
+            if (path.startsWith("/v1/snapshots/")) {
+                return Optional.of(SNAPSHOT_DATA);
+            }
             String request = method + " " + (path.startsWith(PeersApi.PATH) ? PeersApi.PATH : path);
             for (Kind kind : values()) {
                 if (kind.text.equals(request)) {
@@ -61,16 +78,69 @@ final class NodeRequests extends Awaited {
         return new Handler.Wrapper(api) {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
-                Kind.of(request.getMethod(), Request.getPathInContext(request)).ifPresent(kind -> begun(kind, request));
-                return super.handle(request, response, callback);
+                Kind kind = Kind.of(request.getMethod(), Request.getPathInContext(request))
+                        .orElse(null);
+                if (kind == null) {
+                    return super.handle(request, response, callback);
+                }
+                boolean fails = kind == Kind.PEERS && nextPeerUpdateFails();
+                begun(kind, request);
+                if (fails) {
+                    Response.writeError(request, response, callback, HttpStatus.INTERNAL_SERVER_ERROR_500);
+                    return true;
+                }
+                boolean isCorrupted = kind == Kind.READ && isInvalidFrameDue.get();
+                return super.handle(request, isCorrupted ? withInvalidFrame(request, response) : response, callback);
             }
         };
+    }
+
+    /** Inserts the frame at the start of the response, the only offset that is known to be between frames. */
+    private Response withInvalidFrame(Request request, Response response) {
+        return new Response.Wrapper(request, response) {
+            @Override
+            public void write(boolean last, ByteBuffer content, Callback callback) {
+                if ("application/octet-stream".equals(getHeaders().get(HttpHeader.CONTENT_TYPE))
+                        && isInvalidFrameDue.getAndSet(false)) {
+                    Callback rest = Callback.from(() -> super.write(last, content, callback), callback::failed);
+                    super.write(false, ByteBuffer.wrap(INVALID_FRAME), rest);
+                } else {
+                    super.write(last, content, callback);
+                }
+            }
+        };
+    }
+
+    /** Makes the node reconnect, and sends it an invalid frame. Returns whether that succeeded in time. */
+    boolean deliverInvalidFrame(Duration timeout) throws InterruptedException {
+        isInvalidFrameDue.set(true);
+        boolean isDelivered = cutAndAwait(Kind.READ, timeout) && await(timeout, () -> !isInvalidFrameDue.get());
+        isInvalidFrameDue.set(false);
+        return isDelivered;
+    }
+
+    /** Responds with 500 to the next updates of the peers. */
+    synchronized void failPeerUpdates(int count) {
+        failingPeerUpdates = count;
+    }
+
+    private synchronized boolean nextPeerUpdateFails() {
+        return failingPeerUpdates-- > 0;
+    }
+
+    /** Whether the node's reader asked for snapshot data inside the message. */
+    synchronized boolean inlinesSnapshotData() {
+        return inlinesSnapshotData;
     }
 
     private void begun(Kind kind, Request request) {
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         synchronized (this) {
             isKnownBeforeSending |= kind == Kind.STATUS && count(Kind.SEND) == 0;
+            if (kind == Kind.READ) {
+                HttpURI uri = request.getHttpURI();
+                inlinesSnapshotData = uri != null && "snapshot-data=inline".equals(uri.getQuery());
+            }
             counts.merge(kind, 1, Integer::sum);
             of(kind).add(connection);
             lastNanos = System.nanoTime();
@@ -106,22 +176,31 @@ final class NodeRequests extends Awaited {
         return lastNanos;
     }
 
-    /** Whether a request of a kind is under way. */
+    /** Whether a request of a kind is in flight. */
     boolean isOpen(Kind kind) {
         return !of(kind).isEmpty();
     }
 
-    /** Whether any request is under way. */
+    /** Whether any request is in flight. */
     boolean isOpen() {
         return open.values().stream().anyMatch(connections -> !connections.isEmpty());
     }
 
-    /** Closes the connections of the requests of a kind that are under way. */
-    void cut(Kind kind) {
+    /** Breaks the open requests of a kind. Returns whether there were any, and the node repeated one in time. */
+    boolean cutAndAwait(Kind kind, Duration timeout) throws InterruptedException {
+        if (!isOpen(kind)) {
+            return false;
+        }
+        int before = count(kind);
+        cut(kind);
+        return await(timeout, () -> count(kind) > before);
+    }
+
+    private void cut(Kind kind) {
         of(kind).forEach(EndPoint::close);
     }
 
-    /** Closes the connections of all requests that are under way. */
+    /** Closes the connections of all requests that are in flight. */
     void cut() {
         for (Kind kind : Kind.values()) {
             cut(kind);

@@ -5,6 +5,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.CannotRunException;
@@ -16,6 +17,7 @@ import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The real transport between one simulated peer and the node. Thread-safe. */
@@ -25,7 +27,10 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     private final MemberId id;
     private final MemberId node;
     private final Script script;
-    private final JettyRaftTransport transport;
+    private final NodePeer peer;
+    private final SidecarOptions options;
+    private volatile JettyRaftTransport transport;
+    private volatile boolean isClosed;
     private volatile boolean isNodeRemoved;
 
     /** What the peer does with the node's messages. */
@@ -39,6 +44,12 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
         this.id = peer.id();
         this.node = options.member();
         this.script = script;
+        this.peer = peer;
+        this.options = options;
+        transport = newTransport();
+    }
+
+    private JettyRaftTransport newTransport() {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(
                         id, options.cluster().id())
                 .peerUrls(peer.urls())
@@ -50,12 +61,21 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());
         }
-        transport = builder.build(this);
-        transport.addPeer(node, options.cluster().self().advertised());
+        JettyRaftTransport built = builder.build(this);
+        built.addPeer(node, options.cluster().self().advertised());
+        return built;
     }
 
-    /** @throws CannotRunException if the peer's URLs cannot be bound */
+    /**
+     * Starts the peer, also after {@link #close}.
+     *
+     * @throws CannotRunException if the peer's URLs cannot be bound
+     */
     void start() {
+        if (isClosed) {
+            transport = newTransport();
+            isClosed = false;
+        }
         try {
             transport.start();
         } catch (UncheckedIOException e) {
@@ -75,10 +95,23 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
         transport.send(message);
     }
 
+    /** Sends the node a snapshot with separate data. */
+    CompletableFuture<Void> sendSnapshot(Message message, SnapshotSource data) {
+        return transport.sendSnapshot(Envelope.of(message), data).toCompletableFuture();
+    }
+
+    /** Whether messages to the node use streams, which keep their order. */
+    boolean isStreaming() {
+        return transport.status().peers().stream()
+                .flatMap(each -> each.lanes().entrySet().stream())
+                .allMatch(lane ->
+                        lane.getKey() == Lane.PIPELINE || lane.getValue().attached());
+    }
+
     /** How many messages to the node may have come out of order, or not at all: they were posted, or their stream broke. */
     long irregularMessages() {
         return transport.status().peers().stream()
-                .flatMap(peer -> peer.lanes().entrySet().stream())
+                .flatMap(each -> each.lanes().entrySet().stream())
                 .mapToLong(lane -> lane.getValue().inDoubt()
                         + lane.getValue().dropped().values().stream()
                                 .mapToLong(Long::longValue)
@@ -114,6 +147,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
 
     @Override
     public void close() {
+        isClosed = true;
         transport.close();
     }
 }

@@ -2,43 +2,47 @@ package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.cli.verify.NodeRequests.Kind;
 import dev.rafthttp.cli.verify.SimulatedCluster.Follower;
-import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
+import java.util.Optional;
 
-/** Tries the rules whose effect shows in what the node's Raft sends. */
+/** Checks the rules whose effect shows in what the node's Raft sends. */
 final class RaftChecks {
     static final String NO_RESPONSE = "It does not respond to its leader.";
-    private static final String NO_LEADER = "It was not elected, although its peers voted for it.";
-    private static final String BUSY = "Connections or leaderships were lost again and again. Is the machine too busy?";
+    static final String NO_LEADER = "It was not elected, although its peers voted for it.";
+    static final String BUSY = "Connections or leaderships were lost repeatedly. Is the machine too busy?";
 
-    /** An election that comes in between makes a check worthless. */
-    private static final int TRIES = 4;
+    /** An election during a check invalidates it. */
+    static final int ATTEMPTS = 4;
 
     private static final int APPENDS = 300;
-    private static final int ENTRIES_OF_A_MESSAGE = 100;
-    private static final int ENTRIES_AT_ONCE = 2_000;
 
-    /** After the first one, those that were under way in the old connection have come. */
+    /** After these, the messages that were in flight on the old connection have arrived. */
     private static final int HEARTBEATS = 3;
+
+    /** Causes a loss that the node must report to its Raft. */
+    @FunctionalInterface
+    private interface Loss {
+        /** Returns why the loss could not be caused, if so. */
+        Optional<String> cause(NodeFixture fixture) throws InterruptedException;
+    }
 
     private RaftChecks() {}
 
     static Verdict order(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
-        for (int i = 0; i < TRIES; i++) {
+        for (int i = 0; i < ATTEMPTS; i++) {
             if (!cluster.lead(fixture.timeout())) {
                 return Verdict.failed("It did not respond to the heartbeats and the first append of a leader.");
             }
             long irregularMessages = cluster.first().irregularMessages();
-            boolean areTaken = cluster.append(APPENDS, 1, APPENDS, fixture.timeout());
+            boolean areAccepted = cluster.append(APPENDS, 1, APPENDS, fixture.timeout());
             if (cluster.first().irregularMessages() == irregularMessages) {
                 if (cluster.rejections() > 0) {
                     return Verdict.failed(
-                            "It rejected appends that came in their order, as if one before them were missing.");
+                            "It rejected appends that arrived in order, as if an earlier one were missing.");
                 }
-                if (areTaken) {
-                    return Verdict.passed("It took " + APPENDS + " appends in their order.");
+                if (areAccepted) {
+                    return Verdict.passed("It accepted " + APPENDS + " appends in order.");
                 }
             }
         }
@@ -46,28 +50,75 @@ final class RaftChecks {
     }
 
     static Verdict proposals(NodeFixture fixture) throws InterruptedException {
-        SimulatedCluster cluster = fixture.cluster();
-        Duration timeout = fixture.timeout();
-        if (!cluster.lead(timeout)) {
-            return Verdict.skipped(NO_RESPONSE);
+        Optional<String> obstacle = proposeWithoutLeader(fixture);
+        if (obstacle.isPresent()) {
+            return Verdict.skipped(obstacle.get());
         }
-        if (!cluster.fallSilent(timeout)) {
-            return Verdict.skipped("Its leader was silent, and it did not ask for votes. So it always had a leader.");
+        return fixture.cluster().lead(fixture.timeout())
+                ? Verdict.passed("It received a proposal without a leader, and then followed a new leader.")
+                : Verdict.failed("It received a proposal without a leader, and then ignored a new leader.");
+    }
+
+    static Verdict stale(NodeFixture fixture) throws InterruptedException {
+        SimulatedCluster cluster = fixture.cluster();
+        Optional<String> obstacle = proposeWithoutLeader(fixture);
+        if (obstacle.isPresent()) {
+            return Verdict.skipped(obstacle.get());
+        }
+        int before = cluster.proposals();
+        if (!fixture.requests().cutAndAwait(Kind.READ, fixture.timeout()) || !cluster.lead(fixture.timeout())) {
+            return Verdict.skipped(notRepeated(Kind.READ));
+        }
+        cluster.observe();
+        return cluster.proposals() == before
+                ? Verdict.passed("It did not forward a proposal from an earlier session.")
+                : Verdict.failed("It forwarded a proposal from an earlier session to a new leader.");
+    }
+
+    /** Returns why the node could not be given a proposal while it has no leader, if so. */
+    private static Optional<String> proposeWithoutLeader(NodeFixture fixture) throws InterruptedException {
+        SimulatedCluster cluster = fixture.cluster();
+        if (!cluster.lead(fixture.timeout())) {
+            return Optional.of(NO_RESPONSE);
+        }
+        if (!cluster.fallSilent(fixture.timeout())) {
+            return Optional.of("It did not ask for votes when its leader was silent.");
         }
         long before = fixture.handedOver();
         cluster.propose();
-        if (!cluster.await(timeout, () -> fixture.handedOver() > before)) {
-            return Verdict.skipped("It read no messages.");
+        if (!cluster.await(fixture.timeout(), () -> fixture.handedOver() > before)) {
+            return Optional.of("It read no messages.");
         }
-        return cluster.lead(timeout)
-                ? Verdict.passed("It got a proposal while there was no leader, and then followed a new leader.")
-                : Verdict.failed(
-                        "It got a proposal while there was no leader. Then it did not respond to a new leader.");
+        // The proposal may still be in the node's socket.
+        cluster.observe();
+        return Optional.empty();
     }
 
     static Verdict unreachable(NodeFixture fixture) throws InterruptedException {
+        return resends(
+                fixture,
+                "An entry was lost with its connection to the sidecar",
+                each -> each.requests().cutAndAwait(Kind.SEND, each.timeout())
+                        ? Optional.empty()
+                        : Optional.of(notRepeated(Kind.SEND)));
+    }
+
+    static Verdict drops(NodeFixture fixture) throws InterruptedException {
+        return resends(fixture, "The sidecar reported a follower as unreachable", each -> {
+            each.cluster().first().close();
+            each.cluster().observe();
+            each.cluster().first().start();
+            return Optional.empty();
+        });
+    }
+
+    static String notRepeated(Kind kind) {
+        return "It has no long " + kind + ", or did not recover when that broke.";
+    }
+
+    private static Verdict resends(NodeFixture fixture, String description, Loss loss) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
-        for (int i = 0; i < TRIES; i++) {
+        for (int i = 0; i < ATTEMPTS; i++) {
             if (!cluster.lead(fixture.timeout())) {
                 return Verdict.skipped(NO_RESPONSE);
             }
@@ -77,7 +128,7 @@ final class RaftChecks {
                 return Verdict.skipped(NO_LEADER);
             }
             long term = cluster.term();
-            Verdict verdict = afterABreak(fixture);
+            Verdict verdict = afterLoss(fixture, description, loss);
             if (cluster.term() == term) {
                 return verdict;
             }
@@ -85,27 +136,21 @@ final class RaftChecks {
         return Verdict.skipped(BUSY);
     }
 
-    /** The node leads. Loses an entry on its way to the first peer, with the connection that had it. */
-    private static Verdict afterABreak(NodeFixture fixture) throws InterruptedException {
+    /** The node leads. The first peer ignores an entry, and then the loss occurs. */
+    private static Verdict afterLoss(NodeFixture fixture, String description, Loss loss) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         Duration timeout = fixture.timeout();
         if (!isProposed(cluster, timeout)) {
-            return Verdict.skipped("It takes no proposals of its peers, so there was nothing that could be lost.");
+            return Verdict.skipped("It accepts no forwarded proposals, so no entry could be lost.");
         }
         long match = cluster.lastIndex();
         cluster.become(Follower.SILENT);
         if (!isProposed(cluster, timeout) || !cluster.await(timeout, () -> cluster.committed() > match)) {
             return Verdict.skipped("It did not replicate an entry to both peers.");
         }
-        NodeRequests requests = fixture.requests();
-        if (!requests.isOpen(Kind.SEND)) {
-            return Verdict.skipped("It has no long " + Kind.SEND + " whose connection could break.");
-        }
-        int before = requests.count(Kind.SEND);
-        requests.cut(Kind.SEND);
-        if (!requests.await(timeout, () -> requests.count(Kind.SEND) > before)) {
-            return Verdict.skipped(
-                    "The connection of its " + Kind.SEND + " broke, and it did not make that request again.");
+        Optional<String> obstacle = loss.cause(fixture);
+        if (obstacle.isPresent()) {
+            return Verdict.skipped(obstacle.get());
         }
         cluster.become(Follower.SILENT);
         if (!cluster.await(timeout, () -> cluster.heartbeats() >= HEARTBEATS)) {
@@ -113,13 +158,11 @@ final class RaftChecks {
         }
         cluster.become(Follower.HEARTBEATS_ONLY);
         if (!cluster.await(timeout, () -> !cluster.toFirst().isEmpty())) {
-            return Verdict.failed("A connection broke, and an entry was lost in it. It did not send that entry again.");
+            return Verdict.failed(description + ", and it did not resend the entry.");
         }
         return cluster.toFirst().get(0).getIndex() <= match
-                ? Verdict.passed("A connection broke, and an entry was lost in it. It sent that entry again.")
-                : Verdict.failed(
-                        "A connection broke, and an entry was lost in it. It went on after that entry, as if the"
-                                + " follower had it.");
+                ? Verdict.passed(description + ", and it resent the entry.")
+                : Verdict.failed(description + ", and it continued as if the follower had the entry.");
     }
 
     /** Lets the node append an entry. Returns whether it has sent it to the peers. */
@@ -137,47 +180,5 @@ final class RaftChecks {
                 () -> cluster.lastIndex() > last
                         && cluster.toFirst().stream()
                                 .anyMatch(each -> each.getIndex() + each.getEntriesCount() > last));
-    }
-
-    static Verdict snapshot(NodeFixture fixture) throws InterruptedException {
-        SimulatedCluster cluster = fixture.cluster();
-        Duration timeout = fixture.timeout();
-        long last = cluster.lastIndex() + fixture.entries();
-        for (int i = 0; i < TRIES; i++) {
-            if (!cluster.lead(timeout)) {
-                return Verdict.skipped(NO_RESPONSE);
-            }
-            if (!cluster.append(last - cluster.lastIndex(), ENTRIES_OF_A_MESSAGE, ENTRIES_AT_ONCE, timeout)) {
-                continue;
-            }
-            if (!cluster.follow(Follower.EMPTY, timeout)) {
-                return Verdict.skipped(NO_LEADER);
-            }
-            if (!cluster.await(timeout, () -> cluster.toFirst().stream().anyMatch(RaftChecks::isSnapshot))) {
-                return Verdict.skipped(
-                        "It sent no snapshot to a follower without a log. Does its log still begin with the"
-                                + " first entry? Then choose more " + VerifyNodeCommand.ENTRIES + ".");
-            }
-            long term = cluster.term();
-            cluster.become(Follower.EMPTY);
-            fixture.restart();
-            // While the first snapshot is pending, another upload of the same data would wait for it, unseen.
-            cluster.releaseSnapshots();
-            boolean isSentMore = cluster.await(timeout, () -> !cluster.toFirst().isEmpty());
-            // A new leader begins anew with each follower.
-            if (cluster.term() == term) {
-                return isSentMore
-                        ? Verdict.passed("The sidecar was started again while it sent a snapshot, and the node sent the"
-                                + " follower more.")
-                        : Verdict.failed(
-                                "The sidecar was started again while it sent a snapshot. After that, the node sent"
-                                        + " the follower only heartbeats.");
-            }
-        }
-        return Verdict.skipped(BUSY);
-    }
-
-    private static boolean isSnapshot(Message message) {
-        return message.getType() == MessageType.MsgSnap;
     }
 }

@@ -2,60 +2,118 @@ package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.cli.verify.NodeRequests.Kind;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Tries the rules whose effect shows in the node's requests to its sidecar. */
+/** Checks the rules whose effect shows in the node's requests to its sidecar. */
 final class RequestChecks {
     /** Longer than the pause before a client connects again, and than a leader is without a heartbeat. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
+
+    /** Enough that a leader sends heartbeats before the sidecar has its peers. */
+    private static final int FAILED_PEER_UPDATES = 3;
 
     private RequestChecks() {}
 
     static Verdict identity(NodeFixture fixture) {
         return fixture.requests().isKnownBeforeSending()
-                ? Verdict.passed("It asked for the member and the cluster of the sidecar before it sent a message.")
-                : Verdict.failed("It sent messages, and had not asked for " + Kind.STATUS + " before.");
+                ? Verdict.passed("It requested the sidecar's status before it sent a message.")
+                : Verdict.failed("It sent messages before any " + Kind.STATUS + ".");
     }
 
     static Verdict reconnect(NodeFixture fixture) throws InterruptedException {
         if (!fixture.cluster().lead(fixture.timeout())) {
             return Verdict.skipped(RaftChecks.NO_RESPONSE);
         }
-        NodeRequests requests = fixture.requests();
-        List<Kind> broken = new ArrayList<>();
-        for (Kind kind : List.of(Kind.SEND, Kind.READ, Kind.EVENTS)) {
-            if (requests.isOpen(kind)) {
-                int before = requests.count(kind);
-                requests.cut(kind);
-                if (!requests.await(fixture.timeout(), () -> requests.count(kind) > before)) {
-                    return Verdict.failed(
-                            "The connection of its " + kind + " broke, and it did not make that request again.");
-                }
-                broken.add(kind);
+        List<Kind> open = openRequests(fixture);
+        for (Kind kind : open) {
+            if (!fixture.requests().cutAndAwait(kind, fixture.timeout())) {
+                return Verdict.failed("It did not repeat " + kind + " when the connection broke.");
+            }
+            if (!fixture.cluster().lead(fixture.timeout())) {
+                return Verdict.failed("It repeated " + kind + ", but no longer responds to its leader.");
             }
         }
-        if (broken.isEmpty()) {
-            return Verdict.skipped("It has no long request whose connection could break.");
+        return open.isEmpty()
+                ? Verdict.skipped("It has no long request.")
+                : Verdict.passed("It repeated these requests when their connections broke: " + names(open) + ".");
+    }
+
+    static Verdict session(NodeFixture fixture) throws InterruptedException {
+        if (!fixture.cluster().lead(fixture.timeout())) {
+            return Verdict.skipped(RaftChecks.NO_RESPONSE);
         }
-        return fixture.cluster().lead(fixture.timeout())
-                ? Verdict.passed("The connections of these requests broke, and it made them again: "
-                        + broken.stream().map(Kind::toString).collect(Collectors.joining(", ")) + ".")
-                : Verdict.failed(
-                        "Its connections broke. It made its requests again, but has not responded to its leader since.");
+        NodeRequests requests = fixture.requests();
+        Map<Kind, Integer> before = new EnumMap<>(Kind.class);
+        openRequests(fixture).forEach(kind -> before.put(kind, requests.count(kind)));
+        if (!requests.cutAndAwait(Kind.EVENTS, fixture.timeout())) {
+            return Verdict.skipped(RaftChecks.notRepeated(Kind.EVENTS));
+        }
+        boolean areRepeated = requests.await(fixture.timeout(), () -> {
+            before.entrySet().removeIf(each -> requests.count(each.getKey()) > each.getValue());
+            return before.isEmpty();
+        });
+        return areRepeated
+                ? Verdict.passed("It repeated all its requests when " + Kind.EVENTS + " broke.")
+                : Verdict.failed(Kind.EVENTS + " broke, and it did not repeat " + names(before.keySet()) + ".");
+    }
+
+    static Verdict invalid(NodeFixture fixture) throws InterruptedException {
+        if (!fixture.cluster().lead(fixture.timeout())) {
+            return Verdict.skipped(RaftChecks.NO_RESPONSE);
+        }
+        NodeRequests requests = fixture.requests();
+        int sessions = requests.count(Kind.READ);
+        if (!requests.deliverInvalidFrame(fixture.timeout())) {
+            return Verdict.skipped("It does not read frames from " + Kind.READ + ".");
+        }
+        return fixture.cluster().lead(fixture.timeout()) && requests.count(Kind.READ) == sessions + 1
+                ? Verdict.passed("It skipped an invalid message, and responded to the next ones.")
+                : Verdict.failed("It stopped reading its response after an invalid message.");
+    }
+
+    private static List<Kind> openRequests(NodeFixture fixture) {
+        return Stream.of(Kind.SEND, Kind.READ, Kind.READ_SNAPSHOTS, Kind.EVENTS)
+                .filter(fixture.requests()::isOpen)
+                .toList();
+    }
+
+    private static String names(Collection<Kind> kinds) {
+        return kinds.stream().map(Kind::toString).collect(Collectors.joining(", "));
     }
 
     static Verdict peers(NodeFixture fixture) throws InterruptedException {
         NodeRequests requests = fixture.requests();
-        int before = requests.count(Kind.PEERS);
-        if (before == 0) {
-            return Verdict.skipped("It sets no peers. So its sidecar must have all of them in its options.");
+        SimulatedCluster cluster = fixture.cluster();
+        if (requests.count(Kind.PEERS) == 0) {
+            return Verdict.skipped("It sets no peers, so the sidecar's options must list them.");
         }
-        fixture.restart();
-        return requests.await(fixture.timeout(), () -> requests.count(Kind.PEERS) > before)
-                ? Verdict.passed("The sidecar was started again, and it set its peers again.")
-                : Verdict.failed("It had set its peers. The sidecar was started again, and it did not set them again.");
+        if (!cluster.lead(fixture.timeout())) {
+            return Verdict.skipped(RaftChecks.NO_RESPONSE);
+        }
+        // As the leader, it sends messages while the sidecar has no peers.
+        if (!cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout())) {
+            return Verdict.skipped(RaftChecks.NO_LEADER);
+        }
+        int before = requests.count(Kind.PEERS);
+        requests.failPeerUpdates(FAILED_PEER_UPDATES);
+        fixture.restartWithoutPeers();
+        if (!requests.await(fixture.timeout(), () -> requests.count(Kind.PEERS) > before + FAILED_PEER_UPDATES)) {
+            boolean hasTried = requests.count(Kind.PEERS) > before;
+            requests.failPeerUpdates(0);
+            fixture.restart();
+            return Verdict.failed(
+                    hasTried
+                            ? "It did not retry " + Kind.PEERS + " after status 500."
+                            : "It did not set its peers again after a sidecar restart.");
+        }
+        return fixture.sentToUnknownPeers() == 0
+                ? Verdict.passed("It set its peers again after a sidecar restart, and retried after status 500.")
+                : Verdict.failed("It sent messages to its peers before the sidecar had them.");
     }
 
     static Verdict removal(NodeFixture fixture) throws InterruptedException {
@@ -73,8 +131,7 @@ final class RequestChecks {
                 cluster.await(fixture.timeout(), () -> !fixture.requests().isOpen() && isSilent(fixture));
         return isGone || isSilent(fixture)
                 ? Verdict.passed("Its member was removed from the cluster, and it sent nothing more.")
-                : Verdict.failed("Its member was removed from the cluster, which " + Kind.EVENTS
-                        + " tells. It went on sending messages.");
+                : Verdict.failed("Its member was removed from the cluster, and it kept sending.");
     }
 
     private static boolean isSilent(NodeFixture fixture) {

@@ -3,29 +3,40 @@ package dev.rafthttp.cli.verify;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What a node behind a sidecar must do. The rules are tried in this order: after the last one the node has ended. */
+/** The rules of the client contract that can be observed from outside. Checked in this order: the last one stops the node. */
 enum Rule {
     IDENTITY(
-            "The node asks whose the sidecar is before it sends a message.",
+            "The node checks the sidecar's identity before it sends a message.",
             "its first message",
             RequestChecks::identity),
-    ORDER("Messages are given to Raft in their order.", "its responses to the appends of a leader", RaftChecks::order),
-    RECONNECT(
-            "A request whose connection has broken is made again.",
-            "new requests in the place of broken ones",
-            RequestChecks::reconnect),
+    ORDER("Messages reach Raft in order.", "its responses to the appends of a leader", RaftChecks::order),
+    RECONNECT("The node reconnects when a request ends.", "it to repeat broken requests", RequestChecks::reconnect),
+    SESSION("When one request ends, all of them end.", "it to start a new session", RequestChecks::session),
+    INVALID(
+            "A message that cannot be decoded does not end the session.",
+            "it to skip an invalid message",
+            RequestChecks::invalid),
+    LARGE("A snapshot of any size reaches Raft with its data.", "it to read a large snapshot", SnapshotChecks::large),
     UNREACHABLE(
-            "Raft is told which peers' messages were in a connection that broke.",
-            "it to lead, and to send a lost entry again",
+            "When a session ends, its recipients are reported to Raft as unreachable.",
+            "it to lead, and to resend a lost entry",
             RaftChecks::unreachable),
+    DROPS(
+            "Messages that the sidecar drops are reported to Raft.",
+            "it to lead, and to resend a dropped entry",
+            RaftChecks::drops),
     SNAPSHOT(
-            "Raft is told that a snapshot has ended, also when the sidecar was started again.",
-            "it to take --entries entries, to lead, and to send a snapshot",
-            RaftChecks::snapshot),
+            "Each snapshot is reported to Raft when it ends, also if the sidecar restarts.",
+            "it to accept --entries entries, to lead, and to send a snapshot",
+            SnapshotChecks::report),
     PEERS(
-            "Peers that the node has set are set again for each new run of the sidecar.",
+            "The node retries its peers until the sidecar has them, and messages to them wait.",
             "it to set its peers at a new sidecar",
             RequestChecks::peers),
+    STALE(
+            "When a session ends, waiting proposals are discarded.",
+            "it to lose its leader and its session",
+            RaftChecks::stale),
     PROPOSALS(
             "A proposal that waits for a leader does not delay other messages.",
             "it to lose its leader, and to follow a new one",
@@ -60,7 +71,7 @@ enum Rule {
         return Optional.empty();
     }
 
-    /** What is right. */
+    /** The rule as a sentence. */
     String text() {
         return text;
     }
@@ -70,7 +81,7 @@ enum Rule {
         return awaited;
     }
 
-    /** Where it is explained. */
+    /** The section of the documentation that explains the rule. */
     String page() {
         return PAGE + "#" + this;
     }

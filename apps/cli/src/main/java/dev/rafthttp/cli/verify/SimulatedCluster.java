@@ -1,10 +1,13 @@
 package dev.rafthttp.cli.verify;
 
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.cli.simulation.SimulatedPeer;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.raftpb.Snapshot;
+import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.SidecarOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +32,9 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     /** How long the response to an append may take before the append is sent again. */
     private static final Duration RESEND = Duration.ofSeconds(1);
 
+    /** Several heartbeat intervals of any node. */
+    private static final Duration OBSERVATION = Duration.ofSeconds(1);
+
     private final long node;
     private final Map<PeerTransport, SimulatedPeer> peers = new LinkedHashMap<>();
     private final PeerTransport firstTransport;
@@ -51,6 +57,8 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     private boolean hasCampaigned;
     private boolean isNodeLeading;
     private long committed;
+    private int appendResponses;
+    private int proposals;
     private long lastNanos = System.nanoTime();
     private final List<Message> toFirst = new ArrayList<>();
     private final List<CompletableFuture<Void>> pendingSnapshots = new ArrayList<>();
@@ -104,7 +112,44 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
             // With one more entry, the node's log ends where the leader's does.
             isUnresponsive = !(await(limit, () -> first.responses() > 0) && append(1, 1, 1, limit));
         } while (isUnresponsive && System.nanoTime() - deadline < 0);
+        if (!isUnresponsive) {
+            // For up to a second after the node attaches, messages travel as posts, in any order.
+            await(limit, () -> peers.keySet().stream().allMatch(PeerTransport::isStreaming));
+        }
         return !isUnresponsive;
+    }
+
+    /** Records the node's messages for a while, for a check that something does not happen. */
+    void observe() throws InterruptedException {
+        await(OBSERVATION, () -> false);
+    }
+
+    /** Sends the leader's snapshot of the first entry, which the node has committed. */
+    synchronized CompletableFuture<Void> sendObsoleteSnapshot(SnapshotSource data) {
+        SnapshotMetadata.Builder metadata =
+                SnapshotMetadata.newBuilder().setIndex(1).setTerm(1);
+        metadata.getConfStateBuilder().addVoters(node);
+        peers.keySet()
+                .forEach(peer ->
+                        metadata.getConfStateBuilder().addVoters(peer.id().value()));
+        Message snapshot = Message.newBuilder()
+                .setType(MessageType.MsgSnap)
+                .setFrom(firstTransport.id().value())
+                .setTo(node)
+                .setTerm(term)
+                .setSnapshot(Snapshot.newBuilder().setMetadata(metadata))
+                .build();
+        return firstTransport.sendSnapshot(snapshot, data);
+    }
+
+    /** How many MsgAppResp the node has sent. */
+    synchronized int appendResponses() {
+        return appendResponses;
+    }
+
+    /** How many proposals the node has forwarded. */
+    synchronized int proposals() {
+        return proposals;
     }
 
     /** Ends the transfers of the snapshots that the peers have received so far, which they otherwise keep pending. */
@@ -193,11 +238,12 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         return await(timeout, () -> hasCampaigned);
     }
 
-    /** Forwards a proposal of an empty entry to the node, as a follower does. */
+    /** Forwards a proposal of an empty entry to the node, from a peer that never leads. */
     void propose() {
-        firstTransport.send(Message.newBuilder()
+        PeerTransport second = List.copyOf(peers.keySet()).get(1);
+        second.send(Message.newBuilder()
                 .setType(MessageType.MsgProp)
-                .setFrom(firstTransport.id().value())
+                .setFrom(second.id().value())
                 .setTo(node)
                 .addEntries(Entry.getDefaultInstance())
                 .build());
@@ -245,7 +291,11 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
             case MsgApp, MsgHeartbeat, MsgSnap -> {
                 return onLeaderMessage(at, message);
             }
+            case MsgProp -> proposals++;
             case MsgAppResp, MsgHeartbeatResp -> {
+                if (message.getType() == MessageType.MsgAppResp) {
+                    appendResponses++;
+                }
                 if (role == Role.LEADING && nodeTerm > term) {
                     startTerm(nodeTerm + 1);
                 } else if (role == Role.LEADING) {
@@ -253,7 +303,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
                 }
             }
             default -> {
-                // What a node forwards to its leader.
+                // Other requests that a node forwards to its leader.
             }
         }
         return RaftCallback.TAKEN;

@@ -29,32 +29,47 @@ final class FaultyGoNode {
 
     /** By file: lines of the client, and what is there instead. */
     private static final Map<Path, Map<String, String>> CHANGES = Map.of(
+            CLIENT.resolve("session.go"),
+            Map.of(
+                    "(members, error) {\n",
+                    "(members, error) {\nif breaks(\"identity\") { return nil, nil }\n",
+                    "return s.readEvents(sync.OnceFunc(func() { close(subscribed) })) })",
+                    """
+                    once := sync.OnceFunc(func() { close(subscribed) })
+                    for breaks("session") && s.ctx.Err() == nil { s.readEvents(once); time.Sleep(minBackoff) }
+                    return s.readEvents(once) })""",
+                    "c.reports.unreachable(member)",
+                    "if !breaks(\"unreachable\") { c.reports.unreachable(member) }",
+                    "c.reports.failAllSnapshots()",
+                    "if !breaks(\"snapshot\") { c.reports.failAllSnapshots() }"),
+            CLIENT.resolve("send.go"),
+            Map.of(
+                    "c.reports.unreachable(f.member)",
+                    "if !breaks(\"unreachable\") { c.reports.unreachable(f.member) }"),
             CLIENT.resolve("events.go"),
             Map.of(
-                    "func (c *Client[M]) checkIdentity(ctx context.Context) error {\n",
-                    "func (c *Client[M]) checkIdentity(ctx context.Context) error {\n"
-                            + "if breaks(\"identity\") { return nil }\n",
                     "\tcase \"member-removed\":\n",
                     "\tcase \"member-removed\":\nif breaks(\"removal\") { return }\n",
-                    "\tif c.events.run == \"\" {\n",
-                    "if breaks(\"peers\") && c.events.run != \"\" { c.events.run = run; return }\n"
-                            + "\tif c.events.run == \"\" {\n"),
+                    "\tcase \"unreachable\":\n",
+                    "\tcase \"unreachable\":\nif breaks(\"drops\") { return }\n"),
+            CLIENT.resolve("peers.go"),
+            Map.of("case hasStatus(err, ", "case breaks(\"peers\") && hasStatus(err, 500) || hasStatus(err, "),
             CLIENT.resolve("receive.go"),
             Map.of(
-                    "\t\tlogRefusal(ctx, c.log, c.node.Step(ctx, envelope))\n",
-                    "if breaks(\"order\") { go c.node.Step(ctx, envelope) } else { c.node.Step(ctx, envelope) }\n",
-                    ".IsProposal {\n",
-                    ".IsProposal && !breaks(\"proposals\") {\n"),
+                    "\t\t\tdefer s.stepping.Unlock()\n",
+                    "defer s.stepping.Unlock()\nif breaks(\"order\") { go s.step(ctx, envelope); return }\n",
+                    "kind != msgProp:",
+                    "(kind != msgProp || breaks(\"proposals\")):",
+                    "\tif h.hasSeparateData {\n",
+                    """
+                    if breaks("large") && len(message) > maxReceivedBytes { return }
+                    if breaks("stale") && kind == msgProp { ctx = s.closed }
+                    if h.hasSeparateData {
+                    """,
+                    "s.codec.Unmarshal(message)\n",
+                    "s.codec.Unmarshal(message)\nif breaks(\"invalid\") && err != nil { s.end(err) }\n"),
             CLIENT.resolve("client.go"),
-            Map.of(
-                    "\t\tif c.context.Err() != nil {\n",
-                    "\t\tif c.context.Err() != nil || breaks(\"reconnect\") && what == \"messages in\" && !since.IsZero() {\n"),
-            CLIENT.resolve("reports.go"),
-            Map.of(
-                    "r.lost[peer] = struct{}{}",
-                    "if !breaks(\"unreachable\") { r.lost[peer] = struct{}{} }",
-                    "snapshotsLost(modes ...mode) {\n",
-                    "snapshotsLost(modes ...mode) {\nif breaks(\"snapshot\") { return }\n"),
+            Map.of("case !connected.IsZero():\n", "case !connected.IsZero():\nif breaks(\"reconnect\") { return }\n"),
             // So that the node is still the leader after a restart of its sidecar on a busy machine.
             STORE,
             Map.of("ElectionTick: 10,", "ElectionTick: 30,"));

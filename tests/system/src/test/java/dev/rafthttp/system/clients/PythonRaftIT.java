@@ -14,6 +14,6 @@ class PythonRaftIT extends RaftStoreChecks {
 
     @Override
     String verificationSummary() {
-        return "8 passed, 0 failed, 0 skipped";
+        return "13 passed, 0 failed, 0 skipped";
     }
 }
