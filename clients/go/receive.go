@@ -50,9 +50,6 @@ func (s *session[M]) read(body io.ReadCloser) error {
 			message = message[:h.length]
 			_, err = io.ReadFull(in, message)
 		}
-		if !s.isLive() {
-			return s.ctx.Err()
-		}
 		if err != nil {
 			return fmt.Errorf("GET %s ended: %w", messagesPath, err)
 		}
