@@ -96,12 +96,19 @@ type Codec[M any] interface {
 	Describe(M) Description
 }
 
-// Description is what the client needs to know about a message before it is encoded.
+// SnapshotCodec is an optional extension of Codec, with which the client never copies the data of a large snapshot. Such a copy
+// doubles the memory, blocks Send, and can stall all goroutines, because the garbage collector cannot interrupt it.
+type SnapshotCodec[M any] interface {
+	// SnapshotData returns the data of a MsgSnap, and nil for other messages.
+	SnapshotData(M) []byte
+	// WithSnapshotData returns a shallow copy of a MsgSnap with other data.
+	WithSnapshotData(M, []byte) M
+}
+
+// Description is what the client needs to know about a message besides its encoding.
 type Description struct {
 	// To is the ID of the recipient.
 	To uint64
-	// SnapshotBytes is the size of a MsgSnap's data. It is optional, and lets Send return without encoding a large snapshot.
-	SnapshotBytes int
 }
 
 // RemovedError means that the member was removed from its cluster. Its ID must not be reused.
@@ -129,15 +136,17 @@ func (e *WrongSidecarError) Error() string {
 // Client sends a node's messages and delivers those of its peers to Raft. When it loses the sidecar, it discards all queued
 // messages, reports them to Raft, and reconnects after 100 ms to 1 s. All methods are safe for concurrent use.
 type Client[M any] struct {
-	config   Config
-	codec    Codec[M]
-	node     Groups[M]
-	api      *api
-	log      *logger
-	closed   context.Context
-	cancel   context.CancelFunc
-	running  sync.WaitGroup
-	stopping sync.Once
+	config Config
+	codec  Codec[M]
+	// Nil unless codec implements it.
+	snapshotCodec SnapshotCodec[M]
+	node          Groups[M]
+	api           *api
+	log           *logger
+	closed        context.Context
+	cancel        context.CancelFunc
+	running       sync.WaitGroup
+	stopping      sync.Once
 	// Nil while the sidecar is not connected.
 	session    atomic.Pointer[session[M]]
 	dropped    atomic.Uint64
@@ -166,6 +175,7 @@ func start[M any](config Config, codec Codec[M], node func(*logger) Groups[M]) (
 	}
 	log := &logger{Logger: config.Log.With("sidecar", config.URL), warnings: map[string]warning{}}
 	c := &Client[M]{config: config, codec: codec, node: node(log), api: api, log: log, reports: newReports()}
+	c.snapshotCodec, _ = codec.(SnapshotCodec[M])
 	c.closed, c.cancel = context.WithCancel(context.Background())
 	c.peers.changed = make(chan struct{})
 	c.dispatcher.pool, c.dispatcher.spawn = newPool[sequence, delivery](maxReceivedBytes), c.run

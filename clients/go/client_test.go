@@ -240,7 +240,7 @@ func TestUrgentMessagesOvertakeAFullQueue(t *testing.T) {
 			if offer(q, heartbeat.route, heartbeat.message) != nil {
 				t.Fatal("the heartbeat was dropped")
 			}
-			wanted, _ := io.ReadAll(heartbeat.reader())
+			wanted, _ := io.ReadAll(heartbeat.frameReader(heartbeat.message))
 			expectWritten(t, q, string(wanted))
 		})
 	}

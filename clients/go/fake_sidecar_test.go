@@ -24,7 +24,7 @@ const (
 
 var largeText = strings.Repeat("x", 1<<20)
 
-// A message is a raftpb.Message with a type, a recipient and a text as its context.
+// A message is a raftpb.Message with a type, a recipient and a text as its context or its snapshot data.
 type message struct {
 	kind, to uint64
 	text     string
@@ -49,15 +49,20 @@ func (c testCodec) Marshal(m message) ([]byte, error) {
 		return nil, errors.New("unencodable")
 	}
 	data := []byte{fieldTo << 3, byte(m.to), fieldType << 3, byte(m.kind)}
+	text := append(fieldHeader(fieldContext, len(m.text)), m.text...)
 	if m.kind == msgSnap {
-		data = append(data, fieldSnapshot<<3|2, 6, fieldMetadata<<3|2, 4, fieldIndex<<3, 9, fieldTerm<<3, 7)
+		text[0] = fieldData<<3 | 2
+		text = append(text, fieldMetadata<<3|2, 4, fieldIndex<<3, 9, fieldTerm<<3, 7)
+		data = append(data, fieldHeader(fieldSnapshot, len(text))...)
 	}
-	return append(binary.AppendUvarint(append(data, fieldContext<<3|2), uint64(len(m.text))), m.text...), nil
+	return append(data, text...), nil
 }
 
 func (c testCodec) Unmarshal(data []byte) (message, error) {
-	to, _ := findField(data, fieldTo)
-	_, text := findField(data, fieldContext)
+	to, text := cutField(data, fieldTo).varint, cutField(data, fieldContext).contents
+	if typeOf(data) == msgSnap {
+		text = cutField(cutField(data, fieldSnapshot).contents, fieldData).contents
+	}
 	m := message{typeOf(data), to, string(text)}
 	if c.beforeUnmarshal != nil {
 		c.beforeUnmarshal(m)
@@ -68,16 +73,22 @@ func (c testCodec) Unmarshal(data []byte) (message, error) {
 	return m, nil
 }
 
-func (testCodec) Describe(m message) Description {
-	if m.kind == msgSnap {
-		return Description{To: m.to, SnapshotBytes: len(m.text)}
+func (testCodec) Describe(m message) Description { return Description{To: m.to} }
+
+func (testCodec) SnapshotData(m message) []byte {
+	if m.kind != msgSnap {
+		return nil
 	}
-	return Description{To: m.to}
+	return []byte(m.text)
+}
+
+func (testCodec) WithSnapshotData(m message, data []byte) message {
+	return message{m.kind, m.to, string(data)}
 }
 
 func framed(m message) string {
 	data, _ := testCodec{}.Marshal(m)
-	return string(frame{message: data}.appendHeader(nil)) + string(data)
+	return string(route{}.appendHeader(nil, len(data))) + string(data)
 }
 
 func enveloped(group, member uint64, m message) string {
@@ -129,6 +140,8 @@ type fixture struct {
 	*Client[message]
 	server *httptest.Server
 	codec  testCodec
+	// Hides the codec's SnapshotCodec methods.
+	copiesSnapshots bool
 
 	// What the client sent: request lines, frames, the bodies of other requests, and log lines.
 	requests, posted, bodies, logged chan string
@@ -163,8 +176,12 @@ func (f *fixture) start(changes ...func(*Config)) *fixture {
 	for _, change := range changes {
 		change(&config)
 	}
+	var codec Codec[message] = f.codec
+	if f.copiesSnapshots {
+		codec = struct{ Codec[message] }{codec}
+	}
 	var err error
-	if f.Client, err = StartGroups(config, f.codec, f.recorder); err != nil {
+	if f.Client, err = StartGroups(config, codec, f.recorder); err != nil {
 		f.Fatal(err)
 	}
 	f.Cleanup(f.Close)

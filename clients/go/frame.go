@@ -1,6 +1,11 @@
 package sidecar
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"io"
+	"net"
+	"slices"
+)
 
 // The frame format is described in docs/reference/http-api.md. A marker is eight ASCII bytes in the place of a length.
 const (
@@ -21,6 +26,7 @@ const (
 
 	fieldType     = 1
 	fieldSnapshot = 9
+	fieldData     = 1
 	fieldMetadata = 2
 	fieldIndex    = 2
 	fieldTerm     = 3
@@ -50,12 +56,22 @@ func (f frame) isUrgent() bool {
 	return kind != msgApp && kind != msgProp && kind != msgSnap
 }
 
-// appendHeader appends the bytes that precede the message.
-func (f frame) appendHeader(to []byte) []byte {
-	if f.group != 0 {
-		to = f.appendMarked(to, envelopeMarker)
+// appendHeader appends the bytes that precede a message of the given length.
+func (r route) appendHeader(to []byte, length int) []byte {
+	if r.group != 0 {
+		to = r.appendMarked(to, envelopeMarker)
 	}
-	return binary.BigEndian.AppendUint64(to, uint64(len(f.message)))
+	return binary.BigEndian.AppendUint64(to, uint64(length))
+}
+
+// frameReader returns the frame of a message that consists of the parts.
+func (r route) frameReader(parts ...[]byte) io.Reader {
+	length := 0
+	for _, part := range parts {
+		length += len(part)
+	}
+	buffers := append(net.Buffers{r.appendHeader(nil, length)}, parts...)
+	return &buffers
 }
 
 func (r route) appendMarked(to []byte, marker uint64) []byte {
@@ -65,8 +81,7 @@ func (r route) appendMarked(to []byte, marker uint64) []byte {
 }
 
 func typeOf(message []byte) uint64 {
-	kind, _ := findField(message, fieldType)
-	return kind
+	return cutField(message, fieldType).varint
 }
 
 func isLargeSnapshot(message []byte) bool {
@@ -75,33 +90,60 @@ func isLargeSnapshot(message []byte) bool {
 
 // snapshotPosition returns the term and index in the metadata of an encoded MsgSnap.
 func snapshotPosition(message []byte) (term, index uint64) {
-	_, snapshot := findField(message, fieldSnapshot)
-	_, metadata := findField(snapshot, fieldMetadata)
-	term, _ = findField(metadata, fieldTerm)
-	index, _ = findField(metadata, fieldIndex)
-	return term, index
+	metadata := cutField(cutField(message, fieldSnapshot).contents, fieldMetadata).contents
+	return cutField(metadata, fieldTerm).varint, cutField(metadata, fieldIndex).varint
 }
 
-// findField returns a varint or length-delimited protobuf field, or zero values if it is absent or the message is malformed.
-func findField(message []byte, number uint64) (varint uint64, contents []byte) {
-	for {
-		tag, n := binary.Uvarint(message)
+// joinSnapshot returns the parts of an encoded MsgSnap with the given data, which it does not copy.
+func joinSnapshot(message, data []byte) [][]byte {
+	snapshot := cutField(message, fieldSnapshot)
+	old := cutField(snapshot.contents, fieldData)
+	dataHeader := fieldHeader(fieldData, len(data))
+	length := len(dataHeader) + len(data) + len(old.before) + len(old.after)
+	return [][]byte{slices.Concat(snapshot.before, fieldHeader(fieldSnapshot, length), dataHeader), data,
+		slices.Concat(old.before, old.after, snapshot.after)}
+}
+
+// splitSnapshot returns an encoded MsgSnap without its data, and the data, which it does not copy. If most of the message is
+// something else, such as a repeated field that replaces the data, it returns the whole message and nil.
+func splitSnapshot(message []byte) (rest, data []byte) {
+	snapshot := cutField(message, fieldSnapshot)
+	cut := cutField(snapshot.contents, fieldData)
+	if len(cut.contents) <= len(message)/2 {
+		return message, nil
+	}
+	header := fieldHeader(fieldSnapshot, len(cut.before)+len(cut.after))
+	return slices.Concat(snapshot.before, header, cut.before, cut.after, snapshot.after), slices.Clip(cut.contents)
+}
+
+func fieldHeader(number byte, length int) []byte {
+	return binary.AppendUvarint([]byte{number<<3 | 2}, uint64(length))
+}
+
+// A field is a varint or length-delimited protobuf field, with the bytes around it.
+type field struct {
+	varint                  uint64
+	before, contents, after []byte
+}
+
+// cutField finds the first field with a number. If it is absent or the message is malformed, before is the whole message.
+func cutField(message []byte, number uint64) field {
+	for rest := message; ; {
+		tag, n := binary.Uvarint(rest)
 		if n <= 0 || tag&7 != 0 && tag&7 != 2 {
-			return 0, nil
+			return field{before: message}
 		}
-		value, m := binary.Uvarint(message[n:])
-		if m <= 0 {
-			return 0, nil
+		value, m := binary.Uvarint(rest[n:])
+		if m <= 0 || tag&7 == 2 && value > uint64(len(rest)-n-m) {
+			return field{before: message}
 		}
-		message, contents = message[n+m:], nil
+		f := field{varint: value, before: message[:len(message)-len(rest)], after: rest[n+m:]}
 		if tag&7 == 2 {
-			if value > uint64(len(message)) {
-				return 0, nil
-			}
-			value, contents, message = 0, message[:value], message[value:]
+			f.varint, f.contents, f.after = 0, f.after[:value], f.after[value:]
 		}
 		if tag>>3 == number {
-			return value, contents
+			return f
 		}
+		rest = f.after
 	}
 }

@@ -140,7 +140,7 @@ func (q *sendQueue) advance() bool {
 		f, ok = q.bulk.next()
 	}
 	if q.rest = f.message; ok {
-		q.header = f.appendHeader(q.scratch[:0])
+		q.header = f.appendHeader(q.scratch[:0], len(f.message))
 	}
 	return ok
 }

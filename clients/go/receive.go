@@ -127,7 +127,14 @@ func (s *session[M]) deliver(h header, message []byte) {
 }
 
 func (s *session[M]) decode(from route, message []byte) (Envelope[M], bool) {
+	var data []byte
+	if s.snapshotCodec != nil && isLargeSnapshot(message) {
+		message, data = splitSnapshot(message)
+	}
 	decoded, err := s.codec.Unmarshal(message)
+	if err == nil && data != nil {
+		decoded = s.snapshotCodec.WithSnapshotData(decoded, data)
+	}
 	if err != nil {
 		s.log.warn("dropped a received message: cannot decode it", "group", from.group, "bytes", len(message), "error", err)
 	}

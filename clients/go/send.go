@@ -7,8 +7,8 @@ import (
 	"net/http"
 )
 
-// Send sends messages to the members in their To fields. It never blocks. A MsgSnap may have any size; do not modify it after
-// the call, because a large one is encoded later.
+// Send sends messages to the members in their To fields. It never blocks. A MsgSnap may have any size; do not modify its
+// data after the call.
 //
 // Messages are dropped while the sidecar is not connected, and when 4,096 messages or 32 MiB wait for one peer. Raft learns of
 // every drop: from ReportSnapshot for a MsgSnap, and from ReportUnreachable otherwise.
@@ -34,27 +34,32 @@ func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
 
 // encode appends the frame of a message, unless the message is invalid or a large snapshot. The session may be nil.
 func (c *Client[M]) encode(s *session[M], frames []frame, envelope Envelope[M]) []frame {
-	description := c.codec.Describe(envelope.Message)
-	to := addressOf(envelope, description)
-	if description.SnapshotBytes > largeSnapshotBytes {
-		c.enqueueLargeSnapshot(s, to, func() ([]byte, error) { return c.codec.Marshal(envelope.Message) })
-		return frames
+	to := addressOf(envelope, c.codec.Describe(envelope.Message))
+	var data []byte
+	if c.snapshotCodec != nil {
+		data = c.snapshotCodec.SnapshotData(envelope.Message)
+	}
+	isSplit := len(data) > largeSnapshotBytes
+	if isSplit {
+		envelope.Message = c.snapshotCodec.WithSnapshotData(envelope.Message, nil)
 	}
 	message, err := c.codec.Marshal(envelope.Message)
 	f := frame{route: to.route, message: message}
-	if description.SnapshotBytes > 0 || typeOf(message) == msgSnap {
-		if err == nil && isLargeSnapshot(message) {
-			c.enqueueLargeSnapshot(s, to, func() ([]byte, error) { return message, nil })
-			return frames
-		}
+	if data != nil || typeOf(message) == msgSnap {
 		f.snapshot = c.reports.beginSnapshot(to)
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		c.log.warn("dropped a message: cannot encode it", "peer", hexID(to.member), "group", to.group, "error", err)
 		c.drop(f, false)
-		return frames
+	case isSplit:
+		c.enqueueLargeSnapshot(s, largeSnapshot{f.snapshot, joinSnapshot(message, data)})
+	case isLargeSnapshot(message):
+		c.enqueueLargeSnapshot(s, largeSnapshot{f.snapshot, [][]byte{message}})
+	default:
+		return append(frames, f)
 	}
-	return append(frames, f)
+	return frames
 }
 
 func addressOf[M any](envelope Envelope[M], description Description) address {

@@ -1,7 +1,6 @@
 package sidecar
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -27,25 +26,24 @@ var errNotConnected = errors.New("not connected to the sidecar")
 // A largeSnapshot is a MsgSnap from Send that needs a request of its own.
 type largeSnapshot struct {
 	*pendingSnapshot
-	encode func() ([]byte, error)
+	// The encoded message, in pieces.
+	parts [][]byte
 }
 
-func (c *Client[M]) enqueueLargeSnapshot(s *session[M], to address, encode func() ([]byte, error)) {
-	// Registered before the check, so that a session that ends after the check fails it.
-	snapshot := c.reports.beginSnapshot(to)
+// enqueueLargeSnapshot requires a registered snapshot, so that a session that ends after the check fails it.
+func (c *Client[M]) enqueueLargeSnapshot(s *session[M], snapshot largeSnapshot) {
 	if s != nil && s.ctx.Err() == nil {
 		select {
-		case s.largeSnapshots <- largeSnapshot{snapshot, encode}:
+		case s.largeSnapshots <- snapshot:
 			return
 		default:
-			c.log.warn("dropped a snapshot: too many are waiting", "peer", hexID(to.member), "limit", maxLargeSnapshots)
+			c.log.warn("dropped a snapshot: too many are waiting", "peer", hexID(snapshot.to.member), "limit", maxLargeSnapshots)
 		}
 	}
-	c.drop(frame{snapshot: snapshot}, false)
+	c.drop(frame{snapshot: snapshot.pendingSnapshot}, false)
 }
 
-// writeLargeSnapshots posts one snapshot at a time, so that only one encoded copy exists. The sidecar spools each to disk, so a
-// slow peer does not delay the next.
+// writeLargeSnapshots posts one snapshot at a time. The sidecar spools each to disk, so a slow peer does not delay the next.
 func (s *session[M]) writeLargeSnapshots() error {
 	for {
 		select {
@@ -69,11 +67,7 @@ func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
 	if err := s.peers.awaitMember(s.ctx, snapshot.to.member); err != nil {
 		return err
 	}
-	message, err := snapshot.encode()
-	if err != nil {
-		return err
-	}
-	response, err := s.api.do(s.ctx, http.MethodPost, messagesPath, frame{route: snapshot.to.route, message: message}.reader())
+	response, err := s.api.do(s.ctx, http.MethodPost, messagesPath, snapshot.to.frameReader(snapshot.parts...))
 	if err != nil {
 		return err
 	}
@@ -88,10 +82,6 @@ func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
 	return nil
 }
 
-func (f frame) reader() io.Reader {
-	return io.MultiReader(bytes.NewReader(f.appendHeader(nil)), bytes.NewReader(f.message))
-}
-
 // SendSnapshot sends a MsgSnap with separate data, for a state that does not fit in memory. It returns when the sidecar has read
 // the data. Raft gets exactly one ReportSnapshot, also if it returns an error.
 func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io.Reader) error {
@@ -102,7 +92,7 @@ func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io
 // time, and the other calls wait.
 func (c *Client[M]) SendGroupSnapshot(ctx context.Context, snapshot Envelope[M], snapshotData io.Reader) error {
 	return c.sendSeparately(ctx, snapshot, func(ctx context.Context, f frame) error {
-		return c.postSnapshot(ctx, snapshotsPath, io.MultiReader(f.reader(), snapshotData))
+		return c.postSnapshot(ctx, snapshotsPath, io.MultiReader(f.frameReader(f.message), snapshotData))
 	})
 }
 
@@ -116,7 +106,7 @@ func (c *Client[M]) SendSnapshotFile(ctx context.Context, message M, name string
 func (c *Client[M]) SendGroupSnapshotFile(ctx context.Context, snapshot Envelope[M], name string) error {
 	return c.sendSeparately(ctx, snapshot, func(ctx context.Context, f frame) error {
 		for {
-			err := c.postSnapshot(ctx, snapshotsPath+"?file="+url.QueryEscape(name), f.reader())
+			err := c.postSnapshot(ctx, snapshotsPath+"?file="+url.QueryEscape(name), f.frameReader(f.message))
 			if snapshot.Group == 0 || !hasStatus(err, http.StatusServiceUnavailable) {
 				return err
 			}

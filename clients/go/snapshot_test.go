@@ -1,9 +1,11 @@
 package sidecar
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -77,17 +79,28 @@ func TestTwoSnapshotsToOneReplicaGetTwoReports(t *testing.T) {
 	f.expect(f.snapshots, "3/0/3 true", "3/0/3 false", "3/0/3 false")
 }
 
-func TestLargeSnapshotBlocksNeitherSendNorHeartbeats(t *testing.T) {
-	f := newFixture(t)
-	f.codec.beforeMarshal = func(m message) {
-		if m.kind == msgSnap {
-			<-f.unblock
+func TestLargeSnapshotDataBypassesASnapshotCodec(t *testing.T) {
+	for _, copies := range []bool{false, true} {
+		f := newFixture(t)
+		check := func(m message) {
+			if copied := m.text == largeText; copied != copies {
+				t.Errorf("copied the data: %v, want %v", copied, copies)
+			}
 		}
+		f.codec, f.copiesSnapshots = testCodec{check, check}, copies
+		f.start().awaitSession().Send([]message{{msgSnap, 3, largeText}})
+		f.expect(f.requests, "POST /v1/messages")
+		f.expect(f.posted, "3 1048576 bytes")
+		f.largeMessages <- framed(message{msgSnap, 1, largeText})
+		f.expect(f.steps, "1 1048576 bytes")
 	}
-	f.start().awaitSession().Send([]message{{msgSnap, 3, largeText}, {msgHeartbeat, 3, "heartbeat"}})
-	f.expect(f.posted, "3 heartbeat")
-	close(f.unblock)
-	f.expect(f.posted, "3 1048576 bytes")
+}
+
+func TestSnapshotIsUnchangedBySplittingAndJoining(t *testing.T) {
+	whole := append(encoded(message{msgSnap, 3, largeText}), fieldContext<<3|2, 1, 'c')
+	if !bytes.Equal(slices.Concat(joinSnapshot(splitSnapshot(whole))...), whole) {
+		t.Fatal("the encoding changed")
+	}
 }
 
 func TestHeartbeatsButNotEntriesOvertakeASnapshotThatIsBeingDecoded(t *testing.T) {

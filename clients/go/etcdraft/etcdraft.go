@@ -60,5 +60,25 @@ func (codec) Unmarshal(data []byte) (*raftpb.Message, error) {
 }
 
 func (codec) Describe(m *raftpb.Message) sidecar.Description {
-	return sidecar.Description{To: m.GetTo(), SnapshotBytes: len(m.GetSnapshot().GetData())}
+	return sidecar.Description{To: m.GetTo()}
+}
+
+var _ sidecar.SnapshotCodec[*raftpb.Message] = codec{}
+
+func (codec) SnapshotData(m *raftpb.Message) []byte { return m.GetSnapshot().GetData() }
+
+func (codec) WithSnapshotData(m *raftpb.Message, data []byte) *raftpb.Message {
+	m = shallowCopy(m)
+	m.Snapshot = shallowCopy(m.Snapshot)
+	m.Snapshot.Data = data
+	return m
+}
+
+func shallowCopy[M proto.Message](m M) M {
+	from, to := m.ProtoReflect(), m.ProtoReflect().New()
+	for field, value := range from.Range {
+		to.Set(field, value)
+	}
+	to.SetUnknown(from.GetUnknown())
+	return to.Interface().(M)
 }

@@ -56,9 +56,19 @@ func (codec) Unmarshal(data []byte) (m raftpb.Message, err error) {
 }
 
 func (codec) Describe(m raftpb.Message) sidecar.Description {
-	description := sidecar.Description{To: m.To}
-	if m.Snapshot != nil {
-		description.SnapshotBytes = len(m.Snapshot.Data)
+	return sidecar.Description{To: m.To}
+}
+
+var _ sidecar.SnapshotCodec[raftpb.Message] = codec{}
+
+func (codec) SnapshotData(m raftpb.Message) []byte {
+	if m.Snapshot == nil {
+		return nil
 	}
-	return description
+	return m.Snapshot.Data
+}
+
+func (codec) WithSnapshotData(m raftpb.Message, data []byte) raftpb.Message {
+	m.Snapshot = &raftpb.Snapshot{Data: data, Metadata: m.Snapshot.Metadata}
+	return m
 }
