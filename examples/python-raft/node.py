@@ -132,7 +132,7 @@ class Node:
     def apply_committed(self):
         snapshot = self.storage.snapshot
         if snapshot.index > self.raft.applied:
-            self.state, self.raft.applied = json.loads(snapshot.data), snapshot.index
+            self.state, self.raft.applied = json.loads(bytes(snapshot.data)), snapshot.index
             self.members_changed()
             if snapshot.index > 1:
                 log.info("restored snapshot at index %d", snapshot.index)

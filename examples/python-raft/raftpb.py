@@ -17,7 +17,7 @@ class Snapshot:
 
     index: int = 0
     term: int = 0
-    data: bytes = b""
+    data: bytes | memoryview = b""  # Received data is a view of the frame, because it may be large.
 
 
 @dataclass
@@ -70,7 +70,7 @@ def decode(encoded: bytes) -> Message:
         if message.type == "MsgSnap":
             snapshot = dict(_parse(fields[_SNAPSHOT]))
             metadata = dict(_parse(snapshot[2]))
-            message.snapshot = Snapshot(metadata.get(2, 0), metadata.get(3, 0), bytes(snapshot.get(1, b"")))
+            message.snapshot = Snapshot(metadata.get(2, 0), metadata.get(3, 0), snapshot.get(1, b""))
         return message
     except (LookupError, TypeError) as error:
         raise ValueError(f"malformed or unsupported message: {error!r}") from None

@@ -8,6 +8,7 @@ import contextlib
 import http.client
 import json
 import logging
+import mmap
 import socket
 import threading
 import time
@@ -493,7 +494,8 @@ def _request(connection, method, path, body=None, headers={}):
 
 
 def _read(response, length):
-    buffer = bytearray(length)
+    # Zeroing a large bytearray would hold the interpreter lock, which looks like a suspension. A mapping is filled lazily.
+    buffer = mmap.mmap(-1, length) if length > MAX_QUEUED_BYTES else bytearray(length)
     if length and response.readinto(buffer) < length:
         raise SidecarError("GET /v1/messages ended")
     return buffer
