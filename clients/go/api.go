@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	callTimeout = 5 * time.Second
+	// PUT /v1/peers waits for the disk. Giving up early would only queue more requests behind it.
+	callTimeout = time.Minute
 	dialTimeout = 5 * time.Second
 	// An error response is one line.
 	maxErrorBytes = 4 << 10

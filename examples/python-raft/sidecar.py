@@ -23,7 +23,8 @@ import raftpb
 log = logging.getLogger("sidecar")
 
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.1, 1
-REQUEST_TIMEOUT_SECONDS = 5
+# PUT /v1/peers waits for the disk. Giving up early would only queue more requests behind it.
+REQUEST_TIMEOUT_SECONDS = 60
 # Below etcd's read timeout of 5 s, which discards what a suspended process has left in its sockets.
 MAX_SUSPENSION_SECONDS = 4
 WARN_INTERVAL_SECONDS = 5
