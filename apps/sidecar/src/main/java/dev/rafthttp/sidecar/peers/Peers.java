@@ -174,8 +174,11 @@ public final class Peers {
     }
 
     private void commit(ChangesFile.Changes<NodePeer> next) {
-        file.write(next);
-        changes = next;
+        // Clients repeat a change in every session, and after a timeout on a slow disk.
+        if (!next.equals(changes)) {
+            file.write(next);
+            changes = next;
+        }
     }
 
     private void checkNumber(int all) {
