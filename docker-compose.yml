@@ -20,7 +20,7 @@ x-sidecar-environment: &sidecar-environment
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
   # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
-  JAVA_OPTS: -Xmx256m
+  JAVA_OPTS: ${SIDECAR_JAVA_OPTS:--Xmx256m}
 
 x-node: &node
   image: rafthttp-kvstore
@@ -36,7 +36,7 @@ x-node-environment: &node-environment
   RAFTHTTP_LISTEN_KV: http://0.0.0.0:8080
   # Where clients on this machine reach each node; a write is sent on to the leader's.
   RAFTHTTP_KV_URLS: a=http://127.0.0.1:8081,b=http://127.0.0.1:8082,c=http://127.0.0.1:8083
-  JAVA_OPTS: -Xmx256m
+  JAVA_OPTS: ${NODE_JAVA_OPTS:--Xmx256m}
 
 services:
   sidecar-a:

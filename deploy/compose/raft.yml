@@ -5,7 +5,7 @@
 #   curl http://127.0.0.1:8183/kv/greeting
 #
 # RAFT_NODE in the environment chooses the store: go, which is examples/go-raft; sharded, which is examples/go-raft/sharded with
-# 64 groups; or rust, which is examples/rust-raft.
+# 64 groups; or rust, which is examples/rust-raft. PORT_PREFIX replaces the 818 of the ports, and SIDECAR_JAVA_OPTS sets JVM options.
 #
 # A node reaches its sidecar over a Unix socket, as in docker-compose.yml. docs/design/cluster-tests.md breaks both.
 
@@ -22,7 +22,7 @@ x-sidecar-environment: &sidecar-environment
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
   # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
-  JAVA_OPTS: -Xmx256m
+  JAVA_OPTS: ${SIDECAR_JAVA_OPTS:--Xmx256m}
 
 x-node: &node
   image: rafthttp-${RAFT_NODE:-go}-raft
@@ -36,6 +36,8 @@ x-node: &node
     - --node=unix:/run/rafthttp/node.sock
     - --data=/var/lib/raft/data
     - --listen=0.0.0.0:8080
+  # A node that leaks memory must not take the host down.
+  mem_limit: 4g
   networks: [clients]
 
 services:
@@ -64,19 +66,38 @@ services:
     depends_on: [sidecar-a]
     command: --id=a
     volumes: ["socket-a:/run/rafthttp", "node-a:/var/lib/raft"]
-    ports: ["127.0.0.1:8181:8080"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-818}1:8080"]
   node-b:
     <<: *node
     depends_on: [sidecar-b]
     command: --id=b
     volumes: ["socket-b:/run/rafthttp", "node-b:/var/lib/raft"]
-    ports: ["127.0.0.1:8182:8080"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-818}2:8080"]
   node-c:
     <<: *node
     depends_on: [sidecar-c]
     command: --id=c
     volumes: ["socket-c:/run/rafthttp", "node-c:/var/lib/raft"]
-    ports: ["127.0.0.1:8183:8080"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-818}3:8080"]
+
+  # A fourth member for the go and rust stores. Start it with --profile join, then add it:
+  #   curl -X PUT -d http://sidecar-d:2380 http://127.0.0.1:8181/members/d
+  sidecar-d:
+    <<: *sidecar
+    profiles: [join]
+    command: sidecar --cluster-id 1 --peer d=http://sidecar-d:2380
+    environment:
+      <<: *sidecar-environment
+      RAFTHTTP_MEMBER_ID: d
+    volumes: ["socket-d:/run/rafthttp"]
+  node-d:
+    <<: *node
+    profiles: [join]
+    depends_on: [sidecar-d]
+    command: >-
+      --id=d --join --members=a=http://sidecar-a:2380,b=http://sidecar-b:2380,c=http://sidecar-c:2380,d=http://sidecar-d:2380
+    volumes: ["socket-d:/run/rafthttp", "node-d:/var/lib/raft"]
+    ports: ["127.0.0.1:${PORT_PREFIX:-818}4:8080"]
 
 networks:
   peers:
@@ -86,6 +107,8 @@ volumes:
   socket-a:
   socket-b:
   socket-c:
+  socket-d:
   node-a:
   node-b:
   node-c:
+  node-d:

@@ -9,36 +9,50 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * A running cluster of three members. It is started from a compose file, and removed with all its data when it is
+ * A running cluster that starts with three members. It is started from a compose file, and removed with all its data when it is
  * closed. Belongs to one thread, but any thread may use the members' stores.
  */
 final class Cluster implements AutoCloseable {
     private static final List<String> NAMES = List.of("a", "b", "c");
 
-    /** The number of members. */
+    /** The member that can be added. */
+    private static final String JOINER = "d";
+
+    /** The exit status of a node or sidecar whose member was removed. */
+    private static final int EXIT_REMOVED = 3;
+
+    /** The initial number of members. */
     static final int SIZE = NAMES.size();
 
     /** How long a start may take when the images are built. */
-    private static final Duration START_PATIENCE = Duration.ofSeconds(60);
+    private static final Duration START_PATIENCE = Duration.ofMinutes(3);
 
     private final Kind kind;
     private final Docker docker = new Docker();
     private final Compose compose;
+    private final Http http;
     private final List<Member> members = new ArrayList<>();
+    private final List<Member> removed = new ArrayList<>();
 
     /**
      * Prepares a cluster; nothing runs yet.
      *
      * @param folder the folder of the compose files
+     * @param timeout the time after which a request to a store is abandoned
+     * @param variables more variables for the compose file, each as {@code NAME=VALUE}
      */
-    Cluster(Kind kind, Path folder) {
+    Cluster(Kind kind, Path folder, Duration timeout, String... variables) {
+        List<String> environment =
+                Stream.concat(kind.environment().stream(), Stream.of(variables)).toList();
+        this.http = new Http(timeout);
         this.kind = kind;
-        this.compose = new Compose(folder.resolve(kind.file()), kind.environment(), "rafthttp-test-" + kind.label());
+        this.compose = new Compose(folder.resolve(kind.file()), environment, "rafthttp-test-" + kind.label());
     }
 
     /**
@@ -48,16 +62,77 @@ final class Cluster implements AutoCloseable {
      */
     void start() throws InterruptedException {
         compose.up();
-        Http http = new Http();
         for (String name : NAMES) {
-            members.add(new Member(
-                    name,
-                    compose.container(kind.node(name)),
-                    compose.container(kind.sidecar(name)),
-                    kind.sidecar(name),
-                    kind.store(http, members.size())));
+            members.add(member(name, members.size()));
         }
         awaitHealthy("start", START_PATIENCE);
+    }
+
+    private Member member(String name, int number) {
+        return new Member(
+                name,
+                compose.container(kind.node(name)),
+                compose.container(kind.sidecar(name)),
+                kind.peerHost(name),
+                kind.store(http, number));
+    }
+
+    /** Starts a fourth member, adds it to the Raft group, and waits until it accepts a write. */
+    void addMember(Member through) {
+        compose.join(kind.node(JOINER));
+        Member joiner = member(JOINER, SIZE);
+        members.add(joiner);
+        // With one member down, the others have no quorum from the change until the new member responds.
+        await("start of member " + joiner, START_PATIENCE)
+                .until(() -> joiner.store().term() >= 0);
+        await("addition of member " + joiner, START_PATIENCE)
+                .untilAsserted(() -> raftStore(through).add(joiner));
+        await("write through member " + joiner, START_PATIENCE)
+                .untilAsserted(() -> joiner.store().put("joined", JOINER));
+    }
+
+    /** Removes a member from the Raft group, and does not stop its containers. */
+    void removeMember(Member member, Member through) {
+        members.remove(member);
+        removed.add(member);
+        await("removal of member " + member, START_PATIENCE)
+                .untilAsserted(() -> raftStore(through).remove(member));
+    }
+
+    void makeLeader(Member member) {
+        await("leadership of member " + member, START_PATIENCE).until(() -> {
+            raftStore(member).transferLeadership(member);
+            return member.store().isLeader();
+        });
+    }
+
+    private RaftStore raftStore(Member member) {
+        if (kind.hasMembershipChanges() && member.store() instanceof RaftStore store) {
+            return store;
+        }
+        throw new IllegalStateException(kind.label() + " does not support membership changes");
+    }
+
+    /** Describes each node and sidecar that has exited, unless it was killed or has learned of its member's removal. */
+    List<String> crashes() {
+        List<String> crashes = new ArrayList<>();
+        for (Member member : Stream.concat(members.stream(), removed.stream()).toList()) {
+            Stream.of(member.node(), member.sidecar())
+                    .distinct()
+                    .forEach(container -> docker.exitStatus(container).ifPresent(status -> {
+                        if (status != EXIT_REMOVED || !removed.contains(member)) {
+                            String service = container.equals(member.node())
+                                    ? kind.node(member.name())
+                                    : kind.sidecar(member.name());
+                            crashes.add(service + " exited with status " + status);
+                        }
+                    }));
+        }
+        return crashes;
+    }
+
+    Kind kind() {
+        return kind;
     }
 
     Docker docker() {
@@ -128,7 +203,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** A broken cluster responds with errors, and each poll takes the cores from the members, so polls back off. */
-    private static ConditionFactory await(String what, Duration patience) {
+    static ConditionFactory await(String what, Duration patience) {
         return Awaitility.await(what)
                 .atMost(patience)
                 .pollInSameThread()

@@ -2,10 +2,12 @@ package dev.rafthttp.chaos;
 
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -30,6 +32,9 @@ import picocli.CommandLine.Spec;
 final class ClusterCommand implements Callable<Integer> {
     private static final long[] SEEDS = {1, 2, 3};
 
+    /** Long enough for a healthy cluster. It is short, so that a writer does not wait long for a broken one. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
+
     private final Path directory;
     private final PrintStream out;
 
@@ -44,11 +49,17 @@ final class ClusterCommand implements Callable<Integer> {
 
     @Option(
             names = "--node",
-            paramLabel = "microraft|go|sharded|rust",
+            paramLabel = "microraft|go|sharded|rust|control",
             description =
-                    "the nodes of the cluster kv: rafthttp node, examples/go-raft, its sharded store, or"
-                            + " examples/rust-raft; may be repeated (default microraft). Without --cluster, only kv is broken then")
+                    "the nodes of the cluster kv: rafthttp node, examples/go-raft, its sharded store,"
+                            + " examples/rust-raft, or examples/go-raft on etcd's transport; may be repeated (default microraft). Without --cluster, only kv is broken then")
     private List<String> nodes = List.of();
+
+    @Option(
+            names = "--differential",
+            description =
+                    "run the scenarios with outages of 30 s instead, on all nodes side by side (default: all five)")
+    private boolean differential;
 
     @Option(names = "--scenario", paramLabel = "NAME", description = "one of them; may be repeated (default: all)")
     private List<String> wanted = List.of();
@@ -80,14 +91,16 @@ final class ClusterCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
+        if (differential) {
+            return compare();
+        }
         List<Scenario> scenarios = scenarios();
         List<Kind> kinds = kinds();
         if (list) {
             scenarios.forEach(scenario -> out.println(scenario.label()));
             return ExitCode.OK;
         }
-        if (!Docker.isRunning()) {
-            out.println("rafthttp-cluster: docker does not respond: start dockerd");
+        if (!isDockerRunning()) {
             return ExitCode.SOFTWARE;
         }
         Table table = new Table();
@@ -98,11 +111,40 @@ final class ClusterCommand implements Callable<Integer> {
         return table.isGood() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
+    private int compare() throws InterruptedException {
+        if (!clusters.isEmpty() || !seeds.isEmpty() || keep) {
+            throw new ParameterException(
+                    spec.commandLine(), "--differential cannot be combined with --cluster, --seed or --keep");
+        }
+        List<Outage> outages = select(Outage.ALL, Outage::label);
+        List<Kind> kinds = nodes.isEmpty()
+                ? Differential.KINDS
+                : nodes.stream().map(this::kindOf).distinct().toList();
+        if (list) {
+            outages.forEach(outage -> out.println(outage.label()));
+            return ExitCode.OK;
+        }
+        if (!isDockerRunning()) {
+            return ExitCode.SOFTWARE;
+        }
+        Matrix matrix = new Differential(directory, out).run(outages, kinds);
+        matrix.print(out);
+        return matrix.isGood() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    private boolean isDockerRunning() {
+        boolean running = Docker.isRunning();
+        if (!running) {
+            out.println("rafthttp-cluster: docker does not respond: start dockerd");
+        }
+        return running;
+    }
+
     private void run(Kind kind, List<Scenario> scenarios, Table table) throws InterruptedException {
         out.println("starting the cluster of " + kind.file());
         String running = "start";
         boolean failed = true;
-        Cluster cluster = new Cluster(kind, directory);
+        Cluster cluster = new Cluster(kind, directory, REQUEST_TIMEOUT);
         try {
             cluster.start();
             for (Scenario scenario : scenarios) {
@@ -118,7 +160,9 @@ final class ClusterCommand implements Callable<Integer> {
             Path log = directory.resolve("tests/chaos/target/" + kind.label() + ".log");
             cluster.saveLogs(log);
             out.println("the containers' logs are in " + log);
-            table.add(kind, SafetyLog.read(log));
+            if (kind.hasSidecars()) {
+                table.add(kind, SafetyLog.read(log));
+            }
             if (failed && keep) {
                 out.println("kept: " + cluster);
             } else {
@@ -151,7 +195,8 @@ final class ClusterCommand implements Callable<Integer> {
             case "go" -> Kind.KV_GO;
             case "sharded" -> Kind.KV_SHARDED;
             case "rust" -> Kind.KV_RUST;
-            default -> throw wrong("--node", node, "microraft, go, sharded or rust");
+            case "control" -> Kind.CONTROL;
+            default -> throw wrong("--node", node, "microraft, go, sharded, rust or control");
         };
     }
 
@@ -168,18 +213,23 @@ final class ClusterCommand implements Callable<Integer> {
         all.add(Scenario.rollingRestart());
         List<Long> chosen = seeds.isEmpty() ? Arrays.stream(SEEDS).boxed().toList() : seeds;
         chosen.forEach(seed -> all.add(Scenario.random(seed, faults)));
+        return select(all, Scenario::label);
+    }
+
+    /** Returns the scenarios that {@code --scenario} names. */
+    private <T> List<T> select(List<T> all, Function<T, String> label) {
         if (wanted.isEmpty()) {
             return all;
         }
-        List<Scenario> some = new ArrayList<>();
+        List<T> some = new ArrayList<>();
         for (String name : wanted) {
             some.add(all.stream()
-                    .filter(scenario -> scenario.label().equals(name))
+                    .filter(scenario -> label.apply(scenario).equals(name))
                     .findFirst()
                     .orElseThrow(() -> wrong(
                             "--scenario",
                             name,
-                            "one of " + all.stream().map(Scenario::label).collect(Collectors.joining(", ")))));
+                            "one of " + all.stream().map(label).collect(Collectors.joining(", ")))));
         }
         return some;
     }

@@ -58,9 +58,14 @@ final class Compose implements AutoCloseable {
         compose(UP_LIMIT, "up", "--detach");
     }
 
+    /** Starts a service of the profile {@code join}, and the services that it depends on. */
+    void join(String service) {
+        compose(LIMIT, "--profile=join", "up", "--detach", service);
+    }
+
     /** The ID of a service's container. A restart does not change it. */
     String container(String service) {
-        String id = compose(LIMIT, "ps", "--all", "--quiet", service);
+        String id = compose(LIMIT, "--profile=join", "ps", "--all", "--quiet", service);
         if (id.isEmpty()) {
             throw new IllegalStateException("service " + service + " of " + file + " has no container");
         }
@@ -76,7 +81,7 @@ final class Compose implements AutoCloseable {
     void saveLogs(Path log) {
         try {
             Files.createDirectories(log.toAbsolutePath().getParent());
-            Files.writeString(log, compose(LIMIT, "logs", "--no-color", "--timestamps"));
+            Files.writeString(log, compose(LIMIT, "--profile=join", "logs", "--no-color", "--timestamps"));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + log, e);
         }
@@ -84,7 +89,7 @@ final class Compose implements AutoCloseable {
 
     @Override
     public void close() {
-        compose(LIMIT, "down", "--volumes", "--remove-orphans", "--timeout", "5");
+        compose(LIMIT, "--profile=join", "down", "--volumes", "--remove-orphans", "--timeout", "0");
     }
 
     /** The command with which a user can control these containers. */

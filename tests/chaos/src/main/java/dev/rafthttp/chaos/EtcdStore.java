@@ -41,6 +41,13 @@ record EtcdStore(Http http, URI url) implements Store {
         return status.getAsJsonObject("header").get("member_id").equals(status.get("leader"));
     }
 
+    @Override
+    public long term() throws IOException, InterruptedException {
+        return http.post(url.resolve("/v3/maintenance/status"), new JsonObject())
+                .get("raftTerm")
+                .getAsLong();
+    }
+
     private JsonObject range(String from, Optional<String> end) throws IOException, InterruptedException {
         JsonObject range = new JsonObject();
         range.addProperty("key", encoded(from));

@@ -30,12 +30,17 @@ enum Fault {
      */
     CUT_NETWORK(
             (cluster, member) -> cluster.docker().disconnect(cluster.peers(), member.sidecar()),
-            (cluster, member) -> cluster.docker().connect(cluster.peers(), member.sidecar(), member.sidecarService())),
+            (cluster, member) -> cluster.docker().connect(cluster.peers(), member.sidecar(), member.peerHost())),
 
     /** Cuts one direction: the member receives from the others, but they do not receive from it. */
     CUT_ONE_DIRECTION(
             (cluster, member) -> cluster.docker().muteTowards(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().unmuteTowards(cluster.peers(), member.sidecar())),
+
+    /** Drops all packets between the member and its peers. The member keeps its address, so its connections can survive. */
+    PARTITION(
+            (cluster, member) -> cluster.docker().isolate(cluster.peers(), member.sidecar()),
+            (cluster, member) -> cluster.docker().rejoin(cluster.peers(), member.sidecar())),
 
     /** Restarts both processes of the member one after the other, as for an upgrade. The member heals by itself. */
     RESTART(
@@ -73,6 +78,19 @@ enum Fault {
     /** Whether the fault lasts until it is ended. */
     boolean lasts() {
         return this != RESTART;
+    }
+
+    boolean kills() {
+        return this == KILL_NODE || this == KILL_SIDECAR;
+    }
+
+    /** Whether the fault stops the process that serves the member's clients. */
+    boolean stopsNode(Kind kind) {
+        return switch (this) {
+            case KILL_NODE, PAUSE_NODE, RESTART -> true;
+            case KILL_SIDECAR, PAUSE_SIDECAR -> !kind.hasSidecars();
+            case CUT_NETWORK, CUT_ONE_DIRECTION, PARTITION -> false;
+        };
     }
 
     /** The name that users write, such as {@code kill-node}. */

@@ -15,20 +15,24 @@ import java.time.Duration;
 
 /** Sends HTTP requests to the members' stores. Thread-safe. */
 final class Http {
-    /** Long enough for a healthy cluster. It is short, so that a writer does not wait long for a broken one. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    /** How long a copy or digest of the whole store may take. */
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
-    /** How long a copy of the whole store may take. */
-    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
+    private final Duration timeout;
+    private final HttpClient client;
 
-    private final HttpClient client = HttpClient.newBuilder()
-            .version(Version.HTTP_1_1)
-            .connectTimeout(TIMEOUT)
-            .followRedirects(Redirect.NORMAL)
-            .build();
+    /** @param timeout the time after which a request is abandoned */
+    Http(Duration timeout) {
+        this.timeout = timeout;
+        this.client = HttpClient.newBuilder()
+                .version(Version.HTTP_1_1)
+                .connectTimeout(timeout)
+                .followRedirects(Redirect.NORMAL)
+                .build();
+    }
 
     HttpResponse<String> get(URI url) throws IOException, InterruptedException {
-        return send(HttpRequest.newBuilder(url).timeout(TIMEOUT));
+        return send(HttpRequest.newBuilder(url).timeout(timeout));
     }
 
     /** Gets a response that may be long. */
@@ -37,12 +41,16 @@ final class Http {
     }
 
     HttpResponse<String> put(URI url, String body) throws IOException, InterruptedException {
-        return send(HttpRequest.newBuilder(url).timeout(TIMEOUT).PUT(BodyPublishers.ofString(body)));
+        return send(HttpRequest.newBuilder(url).timeout(timeout).PUT(BodyPublishers.ofString(body)));
+    }
+
+    HttpResponse<String> delete(URI url) throws IOException, InterruptedException {
+        return send(HttpRequest.newBuilder(url).timeout(timeout).DELETE());
     }
 
     /** Posts JSON, and returns the response, which is also JSON. */
     JsonObject post(URI url, JsonObject body) throws IOException, InterruptedException {
-        return json(send(HttpRequest.newBuilder(url).timeout(TIMEOUT).POST(BodyPublishers.ofString(body.toString()))));
+        return json(send(HttpRequest.newBuilder(url).timeout(timeout).POST(BodyPublishers.ofString(body.toString()))));
     }
 
     /** As {@link #post}, for a response that may be long. */

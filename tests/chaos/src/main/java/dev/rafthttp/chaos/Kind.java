@@ -18,23 +18,31 @@ enum Kind {
     KV_GO("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=go") {
         @Override
         Store store(Http http, int member) {
-            return raftStore(http, member);
+            return raftStore(http, 8_181 + member);
         }
     },
 
     /** The stores of {@code examples/go-raft/sharded}, each with 64 groups behind one sidecar. */
-    KV_SHARDED("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=sharded") {
+    KV_SHARDED("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=sharded", "PORT_PREFIX=828") {
         @Override
         Store store(Http http, int member) {
-            return raftStore(http, member);
+            return raftStore(http, 8_281 + member);
         }
     },
 
     /** The stores of {@code examples/rust-raft}, each with a sidecar. */
-    KV_RUST("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=rust") {
+    KV_RUST("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=rust", "PORT_PREFIX=838") {
         @Override
         Store store(Http http, int member) {
-            return raftStore(http, member);
+            return raftStore(http, 8_381 + member);
+        }
+    },
+
+    /** The stores of {@code examples/go-raft} on etcd's transport. The node is its own sidecar, so it suffers both kinds of fault. */
+    CONTROL("deploy/compose/control.yml", "node", "node") {
+        @Override
+        Store store(Http http, int member) {
+            return raftStore(http, 8_481 + member);
         }
     },
 
@@ -61,8 +69,8 @@ enum Kind {
         this.environment = List.of(environment);
     }
 
-    private static Store raftStore(Http http, int member) {
-        return new RaftStore(http, URI.create("http://127.0.0.1:" + (8_181 + member)));
+    private static Store raftStore(Http http, int port) {
+        return new RaftStore(http, URI.create("http://127.0.0.1:" + port));
     }
 
     /** The compose file's name. */
@@ -83,6 +91,29 @@ enum Kind {
     /** The service through which a member reaches the others. */
     String sidecar(String member) {
         return sidecar + "-" + member;
+    }
+
+    /** The host name in a member's peer URL. */
+    String peerHost(String member) {
+        return hasSidecars() ? sidecar(member) : "peer-" + member;
+    }
+
+    boolean hasSidecars() {
+        return this != CONTROL;
+    }
+
+    /** Whether the store can add and remove members. The sharded store's layout is fixed, and the MicroRaft store has no API for it. */
+    boolean hasMembershipChanges() {
+        return this == CONTROL || this == KV_GO || this == KV_RUST;
+    }
+
+    /** The number of writes after which the store has compacted its log. The sharded store compacts by size instead. */
+    int writesPerSnapshot() {
+        return switch (this) {
+            case KV -> 5_000;
+            case KV_SHARDED -> 0;
+            default -> 1_000;
+        };
     }
 
     /** The name in tables, such as {@code kv-go}. */

@@ -45,4 +45,10 @@ record KvNodeStore(Http http, URI url) implements Store {
         JsonObject status = Http.json(http.get(url.resolve("/status")));
         return status.get("member").equals(status.get("leader"));
     }
+
+    @Override
+    public long term() throws IOException, InterruptedException {
+        // The status includes a digest of the whole store.
+        return Http.json(http.getAll(url.resolve("/status"))).get("term").getAsLong();
+    }
 }

@@ -6,10 +6,10 @@ package dev.rafthttp.chaos;
  * @param name the member's name in the compose file
  * @param node the container that has the data: a key-value node, or etcd
  * @param sidecar the container through which it reaches the others: a sidecar, or a relay
- * @param sidecarService the host name of that container for the others
+ * @param peerHost the host name in its peer URL
  * @param store the client of its store
  */
-record Member(String name, String node, String sidecar, String sidecarService, Store store) {
+record Member(String name, String node, String sidecar, String peerHost, Store store) {
 
     @Override
     public String toString() {

@@ -45,4 +45,23 @@ record RaftStore(Http http, URI url) implements Store {
         JsonObject status = Http.json(http.get(url.resolve("/status")));
         return status.get("id").equals(status.get("leader"));
     }
+
+    @Override
+    public long term() throws IOException, InterruptedException {
+        JsonObject status = Http.json(http.get(url.resolve("/status")));
+        return status.get(status.has("elections") ? "elections" : "term").getAsLong();
+    }
+
+    void add(Member member) throws IOException, InterruptedException {
+        Http.ok(http.put(url.resolve("/members/" + member.name()), "http://" + member.peerHost() + ":2380"));
+    }
+
+    void remove(Member member) throws IOException, InterruptedException {
+        Http.ok(http.delete(url.resolve("/members/" + member.name())));
+    }
+
+    /** Starts a leadership transfer, and does not wait for its result. */
+    void transferLeadership(Member to) throws IOException, InterruptedException {
+        Http.ok(http.put(url.resolve("/leader/" + to.name()), ""));
+    }
 }

@@ -21,4 +21,7 @@ interface Store {
 
     /** Whether this member considers itself the leader. */
     boolean isLeader() throws IOException, InterruptedException;
+
+    /** This member's Raft term. For a store with several groups, a number that grows with the term of each group. */
+    long term() throws IOException, InterruptedException;
 }

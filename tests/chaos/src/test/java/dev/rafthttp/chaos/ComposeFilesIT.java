@@ -47,12 +47,13 @@ class ComposeFilesIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldHaveThreeMembersWithASidecarEach(Kind kind) throws Exception {
+    void shouldDefineTheServicesOfEachMember(Kind kind) throws Exception {
         Map<String, Map<String, Object>> file =
                 new Yaml().load(Files.readString(ROOT.resolve(kind.file()), StandardCharsets.UTF_8));
 
         assertThat(file.get("services").keySet())
-                .isEqualTo(new TreeSet<>(Stream.of("a", "b", "c")
+                .isEqualTo(new TreeSet<>(Stream.of("a", "b", "c", "d")
+                        .limit(kind.hasMembershipChanges() || kind == Kind.KV_SHARDED ? 4 : 3)
                         .flatMap(name -> Stream.of(kind.node(name), kind.sidecar(name)))
                         .toList()));
         assertThat(file.get("networks")).containsKey("peers");

@@ -1,0 +1,79 @@
+# The control of docs/design/cluster-tests.md: the store of examples/go-raft on etcd's own transport, without sidecars.
+#
+#   docker compose -f deploy/compose/control.yml up
+#   curl -X PUT -d hello http://127.0.0.1:8481/kv/greeting
+#
+# A node listens at the host name of its peer URL, which extra_hosts maps to all addresses of its container.
+
+x-node: &node
+  image: rafthttp-control-raft
+  build:
+    context: ../..
+    dockerfile: deploy/docker/control-raft/Dockerfile
+  entrypoint:
+    - /usr/local/bin/raft-node
+    - --cluster=1
+    - --members=a=http://peer-a:2380,b=http://peer-b:2380,c=http://peer-c:2380
+    - --node=etcd
+    - --data=/var/lib/raft/data
+    - --listen=0.0.0.0:8080
+  # A node that leaks memory must not take the host down.
+  mem_limit: 4g
+
+services:
+  node-a:
+    <<: *node
+    command: --id=a
+    extra_hosts: ["peer-a:0.0.0.0"]
+    networks:
+      clients:
+      peers:
+        aliases: [peer-a]
+    volumes: ["node-a:/var/lib/raft"]
+    ports: ["127.0.0.1:8481:8080"]
+  node-b:
+    <<: *node
+    command: --id=b
+    extra_hosts: ["peer-b:0.0.0.0"]
+    networks:
+      clients:
+      peers:
+        aliases: [peer-b]
+    volumes: ["node-b:/var/lib/raft"]
+    ports: ["127.0.0.1:8482:8080"]
+  node-c:
+    <<: *node
+    command: --id=c
+    extra_hosts: ["peer-c:0.0.0.0"]
+    networks:
+      clients:
+      peers:
+        aliases: [peer-c]
+    volumes: ["node-c:/var/lib/raft"]
+    ports: ["127.0.0.1:8483:8080"]
+
+  # A fourth member, as in raft.yml.
+  node-d:
+    <<: *node
+    profiles: [join]
+    command: >-
+      --id=d --join --members=a=http://peer-a:2380,b=http://peer-b:2380,c=http://peer-c:2380,d=http://peer-d:2380
+    extra_hosts: ["peer-d:0.0.0.0"]
+    networks:
+      clients:
+      peers:
+        aliases: [peer-d]
+    volumes: ["node-d:/var/lib/raft"]
+    ports: ["127.0.0.1:8484:8080"]
+
+networks:
+  # Internal, so that the published ports use the other network and survive a partition.
+  peers:
+    internal: true
+  clients:
+
+volumes:
+  node-a:
+  node-b:
+  node-c:
+  node-d:

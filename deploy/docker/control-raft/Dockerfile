@@ -1,0 +1,17 @@
+# The key-value store of examples/go-raft on etcd's transport, for deploy/compose/control.yml.
+# BUILD_IMAGE contains Go or the built store; .ci/cluster-tests creates the latter where no image can be pulled.
+ARG BUILD_IMAGE=golang:1.26-bookworm
+ARG BASE_IMAGE=debian:bookworm-slim
+
+FROM ${BUILD_IMAGE} AS build
+WORKDIR /sources
+COPY clients/go clients/go
+COPY examples/go-raft examples/go-raft
+COPY tests/bench/peers/go-raft tests/bench/peers/go-raft
+RUN [ -x /usr/local/bin/raft-node ] \
+    || CGO_ENABLED=0 go build -C examples/go-raft -modfile=../../tests/bench/peers/go-raft/store.mod -o /usr/local/bin/raft-node .
+
+FROM ${BASE_IMAGE}
+COPY --from=build /usr/local/bin/raft-node /usr/local/bin/raft-node
+RUN mkdir -p /var/lib/raft && chown 65532:65532 /var/lib/raft
+USER 65532:65532

@@ -1,0 +1,183 @@
+package dev.rafthttp.chaos;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Runs each outage on several stores side by side, with one thread per store. A cluster is reused until a scenario fails or
+ * changes it.
+ */
+final class Differential {
+    static final List<Kind> KINDS = List.of(Kind.CONTROL, Kind.KV_GO, Kind.KV_SHARDED, Kind.KV_RUST, Kind.KV);
+
+    /** An inconclusive scenario is repeated while the other clusters idle. It fails if no attempt passes. */
+    private static final int ATTEMPTS = 3;
+
+    /** Long enough for a large value on a busy machine. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
+
+    /** The second compiler of twelve sidecars would keep two cores busy for minutes. */
+    private static final String SIDECAR_OPTIONS =
+            "SIDECAR_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xmx" + OutageRun.SIDECAR_HEAP_MIB + "m";
+
+    /** The MicroRaft node keeps its store, log and snapshot in memory. */
+    private static final String NODE_OPTIONS = "NODE_JAVA_OPTS=-Xmx1g";
+
+    /** A Java or Rust process can survive the crash of one of its threads. */
+    private static final Pattern THREAD_CRASH =
+            Pattern.compile("OutOfMemoryError|Exception in thread|panicked at|panic serving");
+
+    private final Path directory;
+    private final PrintStream out;
+    private final Lock cores = new ReentrantLock(true);
+    private final Map<Kind, Cluster> clusters = new ConcurrentHashMap<>();
+
+    /** @param directory the directory of the compose files */
+    Differential(Path directory, PrintStream out) {
+        this.directory = directory;
+        this.out = out;
+    }
+
+    Matrix run(List<Outage> outages, List<Kind> kinds) throws InterruptedException {
+        Matrix matrix = new Matrix(kinds);
+        try {
+            for (Outage outage : outages) {
+                out.println(outage.label());
+                List<Kind> capable = kinds.stream()
+                        .filter(kind -> kind.hasMembershipChanges() || !outage.changesMembers())
+                        .toList();
+                if (outage.meanwhile() == Outage.Meanwhile.LARGE_STORE) {
+                    // Each cluster needs several GiB of memory.
+                    for (Kind kind : capable) {
+                        runSideBySide(outage, List.of(kind), matrix);
+                    }
+                } else {
+                    runSideBySide(outage, capable, matrix);
+                }
+                matrix.addRow(outage);
+            }
+        } finally {
+            kinds.forEach(this::discard);
+        }
+        return matrix;
+    }
+
+    private void runSideBySide(Outage outage, List<Kind> kinds, Matrix matrix) throws InterruptedException {
+        List.copyOf(clusters.keySet()).stream()
+                .filter(kind -> !kinds.contains(kind))
+                .forEach(this::discard);
+        // Starting JVMs would starve a cluster that has begun its scenario.
+        forEach(kinds, this::start);
+        forEach(kinds, kind -> attempt(outage, kind, matrix));
+        for (Kind kind : kinds) {
+            while (matrix.isInconclusive(outage, kind) && matrix.attempts(outage, kind) < ATTEMPTS) {
+                start(kind);
+                attempt(outage, kind, matrix);
+            }
+        }
+    }
+
+    private interface Task {
+        void run(Kind kind) throws InterruptedException;
+    }
+
+    private static void forEach(List<Kind> kinds, Task task) throws InterruptedException {
+        List<Callable<Kind>> calls = new ArrayList<>();
+        for (Kind kind : kinds) {
+            calls.add(() -> {
+                task.run(kind);
+                return kind;
+            });
+        }
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            for (Future<Kind> call : threads.invokeAll(calls)) {
+                call.get();
+            }
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("a cluster could not be set up or removed", e);
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private void start(Kind kind) throws InterruptedException {
+        if (clusters.containsKey(kind)) {
+            return;
+        }
+        Cluster cluster = new Cluster(kind, directory, REQUEST_TIMEOUT, SIDECAR_OPTIONS, NODE_OPTIONS);
+        clusters.put(kind, cluster);
+        try {
+            cluster.start();
+        } catch (RuntimeException failure) {
+            Path log = log(kind.label() + "-start");
+            cluster.saveLogs(log);
+            throw new IllegalStateException("cannot start " + kind.label() + "; see " + log, failure);
+        }
+    }
+
+    private void attempt(Outage outage, Kind kind, Matrix matrix) throws InterruptedException {
+        Cluster cluster = clusters.get(kind);
+        if (cluster == null) {
+            throw new IllegalStateException(kind.label() + " is not running");
+        }
+        Verdict observed = new OutageRun(outage, cluster, cores).run();
+        Path log = log(kind.label() + "-" + outage.label() + "-" + (matrix.attempts(outage, kind) + 1));
+        cluster.saveLogs(log);
+        List<String> violations = new ArrayList<>(observed.violations());
+        violations.addAll(violationsIn(log, kind));
+        Verdict verdict = new Verdict(
+                violations,
+                observed.toleratedLateWrites(),
+                observed.suspicions(),
+                observed.healthyAfter(),
+                observed.fences());
+        matrix.add(outage, kind, verdict);
+        out.println("  " + kind.label() + ": " + verdict + (verdict.passed() ? "" : "; see " + log));
+        if (!verdict.passed() || !outage.leavesClusterReusable()) {
+            discard(kind);
+        }
+    }
+
+    private static List<String> violationsIn(Path log, Kind kind) {
+        SafetyLog safety = SafetyLog.read(log);
+        List<String> violations = new ArrayList<>(safety.violations());
+        if (kind.hasSidecars() && !safety.isWhole()) {
+            violations.add("Raft's safety was not checked at each member");
+        }
+        try (Stream<String> lines = Files.lines(log)) {
+            lines.filter(THREAD_CRASH.asPredicate()).findFirst().ifPresent(violations::add);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + log, e);
+        }
+        return violations;
+    }
+
+    private Path log(String name) {
+        return directory.resolve("tests/chaos/target/differential/" + name + ".log");
+    }
+
+    private void discard(Kind kind) {
+        Cluster cluster = clusters.remove(kind);
+        if (cluster != null) {
+            cluster.close();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package dev.rafthttp.chaos;
+
+import java.util.List;
+
+/**
+ * A scenario of the differential tests: one member is down for 30 s while clients overwrite a few keys.
+ *
+ * @param label the name in the table
+ * @param ofLeader whether the fault hits the leader rather than a follower
+ * @param meanwhile what else happens while the member is down
+ */
+record Outage(String label, boolean ofLeader, Fault fault, Meanwhile meanwhile) {
+    /** Scenarios that leave the cluster reusable are first. */
+    static final List<Outage> ALL = List.of(
+            leader(Fault.KILL_NODE),
+            leader(Fault.PAUSE_NODE),
+            leader(Fault.KILL_SIDECAR),
+            leader(Fault.PAUSE_SIDECAR),
+            leader(Fault.PARTITION),
+            // The follower's node keeps running, and forwards proposals that cannot reach the leader.
+            follower(Fault.KILL_SIDECAR),
+            follower(Fault.PAUSE_SIDECAR),
+            follower(Fault.PARTITION),
+            new Outage("add-member", false, Fault.KILL_NODE, Meanwhile.ADD_MEMBER),
+            new Outage("replace-member", false, Fault.KILL_SIDECAR, Meanwhile.REPLACE_MEMBER),
+            new Outage("remove-member", false, Fault.KILL_NODE, Meanwhile.REMOVE_MEMBER),
+            new Outage("large-values-kill-node", false, Fault.KILL_NODE, Meanwhile.LARGE_VALUES),
+            new Outage("large-values-pause-node", false, Fault.PAUSE_NODE, Meanwhile.LARGE_VALUES),
+            new Outage("large-store", false, Fault.KILL_NODE, Meanwhile.LARGE_STORE));
+
+    enum Meanwhile {
+        NOTHING,
+        /** A fourth member joins. */
+        ADD_MEMBER,
+        /** A fourth member joins, and the follower that is running is removed. */
+        REPLACE_MEMBER,
+        /** The member that is down is removed. */
+        REMOVE_MEMBER,
+        /** A few keys are overwritten with 100 MiB of large values. */
+        LARGE_VALUES,
+        /** The store outgrows a sidecar's heap and compacts its log, so the member needs a snapshot. */
+        LARGE_STORE
+    }
+
+    private static Outage leader(Fault fault) {
+        return new Outage("leader-" + fault.label(), true, fault, Meanwhile.NOTHING);
+    }
+
+    private static Outage follower(Fault fault) {
+        return new Outage("follower-" + fault.label(), false, fault, Meanwhile.NOTHING);
+    }
+
+    boolean changesMembers() {
+        return meanwhile == Meanwhile.ADD_MEMBER
+                || meanwhile == Meanwhile.REPLACE_MEMBER
+                || meanwhile == Meanwhile.REMOVE_MEMBER;
+    }
+
+    /** Whether one cluster alone can keep two cores busy. */
+    boolean isHeavy() {
+        return meanwhile == Meanwhile.LARGE_VALUES || meanwhile == Meanwhile.LARGE_STORE;
+    }
+
+    boolean leavesClusterReusable() {
+        return meanwhile == Meanwhile.NOTHING;
+    }
+}

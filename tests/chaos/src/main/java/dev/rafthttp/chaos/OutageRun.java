@@ -1,0 +1,196 @@
+package dev.rafthttp.chaos;
+
+import dev.rafthttp.testkit.WriteLoad;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.function.LongFunction;
+
+/** Runs one outage on one healthy cluster, and checks the result. Used once, by one thread. */
+final class OutageRun {
+    /** Smaller than the large store. */
+    static final int SIDECAR_HEAP_MIB = 128;
+
+    private static final int LARGE_STORE_MIB = 144;
+    private static final int LARGE_VALUES_MIB = 100;
+    private static final int LARGE_VALUES_KEYS = 8;
+    private static final int LARGE_WRITERS = 2;
+    private static final int SMALL_WRITERS = 16;
+
+    private static final Duration OUTAGE = Duration.ofSeconds(30);
+
+    /** Longer than any store's election timeout, so that a disruptive member or a late write has had its effect. */
+    private static final Duration SETTLE = Duration.ofSeconds(4);
+
+    /** The pause between a client's writes, which lets five clusters share two cores. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    /** Keeps a cluster that waits for the cores from taking another snapshot, which would stall its leader. */
+    private static final Duration HEAVY_PAUSE = Duration.ofSeconds(3);
+
+    private static final int ENOUGH_WRITES = 4;
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    private final Outage outage;
+    private final Cluster cluster;
+    private final Lock cores;
+    private final History history = new History(System::nanoTime);
+    private final List<String> violations = new ArrayList<>();
+    private final List<String> suspicions = new ArrayList<>();
+    private Duration healthyAfter = Duration.ZERO;
+    private int fences;
+    private int toleratedLateWrites;
+
+    /** @param cores held during work that would starve the other clusters */
+    OutageRun(Outage outage, Cluster cluster, Lock cores) {
+        this.outage = outage;
+        this.cluster = cluster;
+        this.cores = cores;
+    }
+
+    Verdict run() throws InterruptedException {
+        try {
+            breakAndRepair();
+            exclusively(this::checkValues);
+        } catch (RuntimeException failure) {
+            violations.add(Objects.toString(failure.getMessage(), failure.toString()));
+        }
+        violations.addAll(0, cluster.crashes());
+        return new Verdict(violations, toleratedLateWrites, suspicions, healthyAfter, fences);
+    }
+
+    private void breakAndRepair() throws InterruptedException {
+        Member leader = cluster.leader();
+        List<Member> followers = cluster.members().stream()
+                .filter(member -> !member.equals(leader))
+                .toList();
+        Member victim = outage.ofLeader() ? leader : followers.get(0);
+        Member survivor = outage.ofLeader() ? followers.get(0) : leader;
+        Member third = followers.get(1);
+        List<Member> serving = serving(survivor, third);
+
+        try (Overwrites overwrites = new Overwrites(outage.label(), history, survivor.store());
+                WriteLoad load = WriteLoad.start(overwrites.clients(serving), outage.isHeavy() ? HEAVY_PAUSE : PAUSE)) {
+            load.awaitMore(ENOUGH_WRITES, TIMEOUT);
+            overwrites.burstAround(() -> outage.fault().inject(cluster, victim), serving);
+            long repairAt = System.nanoTime() + OUTAGE.toNanos();
+            exclusively(() -> meanwhile(victim, survivor, third));
+            TimeUnit.NANOSECONDS.sleep(repairAt - System.nanoTime());
+            load.awaitMore(ENOUGH_WRITES, TIMEOUT);
+            fences = overwrites.fences();
+            if (outage.ofLeader() && fences == 0) {
+                suspicions.add("no write was abandoned, so a late write could not be detected");
+            }
+            exclusively(() -> repair(victim, survivor));
+        }
+    }
+
+    /** The members that clients write through. It omits those at which a write can be late with any transport. */
+    private List<Member> serving(Member survivor, Member third) {
+        if (outage.meanwhile() == Outage.Meanwhile.LARGE_STORE) {
+            // A follower forwards no proposals while it saves a snapshot, which takes many seconds on a busy machine.
+            return List.of(survivor);
+        }
+        // A request can wait in the socket of a paused node.
+        return outage.fault().stopsNode(cluster.kind()) ? List.of(survivor, third) : cluster.members();
+    }
+
+    private void meanwhile(Member victim, Member survivor, Member third) {
+        switch (outage.meanwhile()) {
+            case NOTHING -> {}
+            case ADD_MEMBER -> cluster.addMember(survivor);
+            case REPLACE_MEMBER -> {
+                cluster.addMember(survivor);
+                cluster.makeLeader(survivor);
+                cluster.removeMember(third, survivor);
+            }
+            case REMOVE_MEMBER -> cluster.removeMember(victim, survivor);
+            case LARGE_VALUES ->
+                writeLarge(survivor, LARGE_VALUES_MIB, number -> "large-" + number % LARGE_VALUES_KEYS);
+            case LARGE_STORE -> {
+                writeLarge(survivor, LARGE_STORE_MIB, number -> "large-" + number);
+                WriteLoad.Client small = number -> history.write(survivor.store()::put, "filler", History.SMALL_BYTES);
+                WriteLoad.complete(
+                        Collections.nCopies(SMALL_WRITERS, small),
+                        cluster.kind().writesPerSnapshot());
+            }
+        }
+    }
+
+    private void writeLarge(Member through, int mebibytes, LongFunction<String> key) {
+        WriteLoad.Client client = number -> history.write(through.store()::put, key.apply(number), History.LARGE_BYTES);
+        WriteLoad.complete(Collections.nCopies(LARGE_WRITERS, client), (mebibytes << 20) / History.LARGE_BYTES);
+    }
+
+    private void repair(Member victim, Member survivor) throws InterruptedException {
+        if (outage.changesMembers()) {
+            // The returning member does not know the new one, so it could not follow it.
+            cluster.makeLeader(survivor);
+        }
+        long before = term(survivor);
+        outage.fault().heal(cluster, victim);
+        healthyAfter = cluster.awaitHealthy(outage.label(), TIMEOUT);
+        Thread.sleep(SETTLE.toMillis());
+        long after = term(survivor);
+        if (after != before) {
+            suspicions.add("election after member " + victim + " returned (term " + before + " to " + after + ")");
+        }
+    }
+
+    private static long term(Member member) {
+        return Cluster.await("term of member " + member, TIMEOUT).until(member.store()::term, term -> true);
+    }
+
+    /** Reads key by key, because a copy of a large store would stall its node. */
+    private void checkValues() throws InterruptedException {
+        cluster.awaitHealthy(outage.label() + "-end", TIMEOUT);
+        List<History.Violation> wrong = new ArrayList<>();
+        for (String key : history.keys()) {
+            Set<Optional<String>> values = new HashSet<>();
+            Cluster.await("equal values of " + key, TIMEOUT).until(() -> {
+                values.clear();
+                for (Member member : cluster.members()) {
+                    values.add(member.store().get(key));
+                }
+                return values.size() == 1;
+            });
+            history.violation(key, values.iterator().next()).ifPresent(wrong::add);
+        }
+        // The streams of etcd 3.7 have no read timeout, so they survive a pause or a partition and then deliver old
+        // proposals.
+        if (cluster.kind() == Kind.CONTROL && !outage.fault().kills()) {
+            toleratedLateWrites =
+                    (int) wrong.stream().filter(History.Violation::isLateWrite).count();
+            wrong.removeIf(History.Violation::isLateWrite);
+        }
+        if (!wrong.isEmpty()) {
+            violations.add(
+                    wrong.get(0).description() + (wrong.size() > 1 ? " (" + wrong.size() + " keys are wrong)" : ""));
+        }
+    }
+
+    private interface Phase {
+        void run() throws InterruptedException;
+    }
+
+    /** Runs a phase. If the scenario is heavy, the other clusters idle meanwhile. */
+    private void exclusively(Phase phase) throws InterruptedException {
+        if (!outage.isHeavy()) {
+            phase.run();
+            return;
+        }
+        cores.lockInterruptibly();
+        try {
+            phase.run();
+        } finally {
+            cores.unlock();
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package dev.rafthttp.chaos;
+
+import dev.rafthttp.testkit.WriteLoad;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/**
+ * A workload that exposes late writes. Thread-safe.
+ *
+ * <p>Each client overwrites a few keys of its own. Further writes would hide a late one, so a client replaces a key when it
+ * abandons a write to it. After {@link History#GRACE} the old key receives one last write, its fence, which must survive.
+ */
+final class Overwrites implements AutoCloseable {
+    private static final int CLIENTS_PER_MEMBER = 2;
+    private static final int KEYS_PER_CLIENT = 2;
+    private static final Duration BURST_INTERVAL = Duration.ofMillis(75);
+
+    /** Longer than the shortest election timeout. */
+    private static final Duration BURST_AFTER_FAULT = Duration.ofMillis(1_500);
+
+    private static final Duration FENCE_RETRY = Duration.ofMillis(500);
+
+    private final String prefix;
+    private final History history;
+    private final Store fenceStore;
+    private final AtomicInteger nextKey = new AtomicInteger();
+    private final AtomicInteger fences = new AtomicInteger();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final ExecutorService writers = Executors.newCachedThreadPool();
+
+    /** @param fenceStore a member that stays available */
+    Overwrites(String prefix, History history, Store fenceStore) {
+        this.prefix = prefix;
+        this.history = history;
+        this.fenceStore = fenceStore;
+    }
+
+    /** Creates clients that write through the members. Stop them before closing this workload. */
+    List<WriteLoad.Client> clients(List<Member> members) {
+        return members.stream()
+                .flatMap(member -> Stream.generate(() -> client(member.store())).limit(CLIENTS_PER_MEMBER))
+                .toList();
+    }
+
+    private WriteLoad.Client client(Store store) {
+        String[] keys = Stream.generate(this::newKey).limit(KEYS_PER_CLIENT).toArray(String[]::new);
+        AtomicInteger writes = new AtomicInteger();
+        return number -> {
+            int slot = writes.getAndIncrement() % keys.length;
+            try {
+                write(store, keys[slot]);
+            } catch (IOException abandoned) {
+                keys[slot] = newKey();
+                throw abandoned;
+            }
+        };
+    }
+
+    /**
+     * Injects a fault during a burst of writes that do not wait for each other. A failed leader receives proposals only until
+     * the next election, and the clients may spend all that time waiting for writes that it had already read.
+     */
+    void burstAround(Runnable fault, List<Member> members) throws InterruptedException {
+        AtomicInteger writes = new AtomicInteger();
+        Runnable next = () -> {
+            Store store = members.get(writes.getAndIncrement() % members.size()).store();
+            var unused = writers.submit(() -> {
+                write(store, newKey());
+                return null;
+            });
+        };
+        Future<?> burst = timer.scheduleWithFixedDelay(next, 0, BURST_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+        try {
+            fault.run();
+            Thread.sleep(BURST_AFTER_FAULT.toMillis());
+        } finally {
+            burst.cancel(false);
+        }
+    }
+
+    private void write(Store store, String key) throws IOException, InterruptedException {
+        try {
+            history.write(store::put, key, History.SMALL_BYTES);
+        } catch (IOException abandoned) {
+            scheduleFence(key, History.GRACE);
+            throw abandoned;
+        }
+    }
+
+    private String newKey() {
+        return prefix + "-" + nextKey.getAndIncrement();
+    }
+
+    private void scheduleFence(String key, Duration delay) {
+        var unused = timer.schedule(
+                () -> {
+                    try {
+                        history.write(fenceStore::put, key, History.SMALL_BYTES);
+                        fences.incrementAndGet();
+                    } catch (IOException abandoned) {
+                        scheduleFence(key, FENCE_RETRY);
+                    }
+                    return null;
+                },
+                delay.toNanos(),
+                TimeUnit.NANOSECONDS);
+    }
+
+    /** The number of abandoned writes that have an acknowledged fence. */
+    int fences() {
+        return fences.get();
+    }
+
+    /** Cancels the remaining fences, and waits until the history is complete. */
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        writers.shutdownNow();
+        Cluster.await("end of the last write", Duration.ofMinutes(1))
+                .until(() -> timer.isTerminated() && writers.isTerminated());
+    }
+}
