@@ -12,7 +12,7 @@ import (
 
 const (
 	messagesPath = "/v1/messages"
-	// Below etcd's read timeout of 5 s, which discards what a suspended process has left in its sockets.
+	// After a longer suspension, the proposals that are left in the sockets are too old to deliver.
 	maxSuspension = 4 * time.Second
 	clockInterval = 250 * time.Millisecond
 )

@@ -25,7 +25,7 @@ log = logging.getLogger("sidecar")
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.1, 1
 # PUT /v1/peers waits for the disk. Giving up early would only queue more requests behind it.
 REQUEST_TIMEOUT_SECONDS = 60
-# Below etcd's read timeout of 5 s, which discards what a suspended process has left in its sockets.
+# After a longer suspension, the proposals that are left in the sockets are too old to deliver.
 MAX_SUSPENSION_SECONDS = 4
 WARN_INTERVAL_SECONDS = 5
 # The limit of each queue: twice Raft's in-flight limit.

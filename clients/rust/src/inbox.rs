@@ -19,7 +19,6 @@ use crate::throttled_log::ThrottledLog;
 const MAX_BYTES: usize = 64 << 20;
 const MAX_PROPOSAL_BYTES: usize = 32 << 20;
 /// After a longer suspension of the process, received messages are stale: a forwarded proposal could overwrite newer writes.
-/// etcd's read deadline of 5 s has the same effect.
 const MAX_SUSPENSION: Duration = Duration::from_secs(4);
 
 pub(crate) struct Inbox {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class Session implements AutoCloseable {
     /**
      * After a longer suspension of the process, received messages are stale: a forwarded proposal could overwrite newer
-     * writes. etcd's read deadline of 5 s has the same effect.
+     * writes.
      */
     static final Duration MAX_SUSPENSION = Duration.ofSeconds(4);
 

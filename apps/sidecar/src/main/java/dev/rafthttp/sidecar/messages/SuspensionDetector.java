@@ -9,15 +9,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Detects that this process has not run for seconds, as after SIGSTOP or a frozen VM. Its sockets may then hold old
- * messages. Raft ignores most of those, but would commit an old proposal after newer writes. etcd's read deadline
- * discards such connections, and so does the sidecar.
+ * messages. Raft ignores most of those, but would commit an old proposal after newer writes. So the sidecar
+ * discards such connections.
  *
  * <p>Thread-safe. Readers call {@link #epoch} before they use their input, because they may resume before the timer.
  */
 public final class SuspensionDetector {
     private static final Logger LOG = LoggerFactory.getLogger(SuspensionDetector.class);
 
-    /** Leaves a margin below etcd's read timeout of 5 s. */
+    /** Leaves a margin below the 5 s after which peers close a silent stream. */
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private static final long TICK_MILLIS = 250;
