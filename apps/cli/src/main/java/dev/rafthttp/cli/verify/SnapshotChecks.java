@@ -27,8 +27,10 @@ final class SnapshotChecks {
         NodeRequests requests = fixture.requests();
         Duration timeout = fixture.timeout();
         // The second term commits the first one's entry.
-        if (!cluster.lead(timeout) || !cluster.lead(timeout)) {
-            return Verdict.skipped(RaftChecks.NO_RESPONSE);
+        for (int term = 0; term < 2; term++) {
+            if (!cluster.lead(timeout)) {
+                return Verdict.skipped(RaftChecks.NO_RESPONSE);
+            }
         }
         int sessions = requests.count(Kind.READ);
         int dataRequests = requests.count(Kind.SNAPSHOT_DATA);

@@ -15,7 +15,7 @@ public interface LargeSnapshot extends AutoCloseable {
     /** Creates large snapshots. Does not block. */
     @FunctionalInterface
     interface Factory {
-        /** @param bytes the size of the encoded message */
+        /** Creates one for an encoded message of the given size. */
         LargeSnapshot create(long bytes);
     }
 
