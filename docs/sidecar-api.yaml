@@ -1551,6 +1551,9 @@ components:
           items:
             type: string
         dialect: {$ref: "#/components/schemas/Dialect"}
+        remote:
+          description: Present and true if the member was accepted as a remote, and has not been added as a peer.
+          type: boolean
         activeSince:
           description: The time since when the peer is reachable. Absent while it is not.
           type: string

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param urls its URLs, in the order of configuration
  * @param dialect decides which member dials the streams
  * @param activeSince the time since which the peer has been active; empty if it is not active
- * @param remote whether it is a remote, which has no streams and is reached only by the pipeline
+ * @param remote whether it is a remote, which exchanges messages but has not been added as a peer
  * @param paused whether messages to and from it are dropped
  * @param lanes the status of each lane
  * @param received how many messages from it were given to Raft

@@ -15,6 +15,8 @@ public final class PeerUrls {
     /** Not the path of a Unix socket, which may have an @ too. */
     private static final Pattern COLON_TO_END_OF_WORD = Pattern.compile("(?<!unix):\\S*");
 
+    private static final Pattern WILDCARD = Pattern.compile("[0.]+|\\[[0:.]+]");
+
     private PeerUrls() {}
 
     /**
@@ -33,6 +35,13 @@ public final class PeerUrls {
             });
         }
         return urls.stream().map(PeerUrls::withLowerCaseScheme).toList();
+    }
+
+    /** Returns the URLs whose host is not a wildcard address, such as {@code 0.0.0.0} or {@code [::]}. */
+    public static List<URI> withoutWildcards(List<URI> urls) {
+        return urls.stream()
+                .filter(url -> !WILDCARD.matcher(UrlHost.of(url).name()).matches())
+                .toList();
     }
 
     /** The URL with its scheme in lower case. etcd accepts any case, and derives IDs from this form. */

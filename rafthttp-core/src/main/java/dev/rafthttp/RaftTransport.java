@@ -119,12 +119,15 @@ public interface RaftTransport extends AutoCloseable {
      */
     void updatePeer(MemberId id, List<URI> urls);
 
-    /** Closes a peer's streams, in both directions, and forgets the peer. Does nothing if there is no such peer. */
+    /**
+     * Closes a member's streams in both directions, and forgets it. By default it cannot return as a remote until it is
+     * added again.
+     */
     void removePeer(MemberId id);
 
     /**
-     * Adds a member that is not a peer yet, but needs messages to catch up; etcd's {@code AddRemote}. It is reached
-     * only by the pipeline. Does nothing if the member is already a peer or remote. A later {@link #addPeer} replaces
+     * Adds a member that is not a peer yet, but needs messages to catch up; etcd's {@code AddRemote}. It is not
+     * probed, and is dialed only for messages of groups. Does nothing if the member is already a peer or remote. A later {@link #addPeer} replaces
      * the remote.
      *
      * @throws IllegalArgumentException as {@link #addPeer}

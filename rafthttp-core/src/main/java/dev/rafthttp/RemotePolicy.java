@@ -4,14 +4,24 @@ import java.net.URI;
 import java.util.List;
 
 /**
- * Decides whether an unknown member that names its own URLs in {@code X-PeerURLs} becomes a remote, so that this member
- * can respond to it. etcd always allows that. Here the user decides, because the URLs come from the network.
+ * Decides whether an unknown sender becomes a remote: a member that is not a peer, but can exchange messages. This is how
+ * a member catches up after it has missed the addition of the current leader.
+ *
+ * <p>The policy is asked only about senders that pass the checks for peers: the cluster ID, the TLS settings and {@link
+ * RaftCallback#isIdRemoved}. Source: etcd's {@code addRemoteFromRequest}.
  */
 @FunctionalInterface
 public interface RemotePolicy {
-    /** Allows no unknown member. */
+    /** Accepts every sender that passes the checks, as etcd does. */
+    RemotePolicy ALLOW = (id, urls) -> true;
+
+    /** Rejects every unknown sender. */
     RemotePolicy DENY = (id, urls) -> false;
 
-    /** Decides about one member. Must not block. An exception denies. */
+    /**
+     * Decides about one sender. Called on any thread, and must not block. An exception rejects the sender.
+     *
+     * @param urls the URLs that the sender advertises in {@code X-PeerURLs}
+     */
     boolean allows(MemberId id, List<URI> urls);
 }

@@ -135,7 +135,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private List<URI> peerUrls = List.of();
         private ServerVersion serverVersion = ServerVersion.DEFAULT;
         private Dialect peerDialect = Dialect.PUSH;
-        private RemotePolicy remotePolicy = RemotePolicy.DENY;
+        private @Nullable RemotePolicy remotePolicy;
         private StreamCoupler coupler = StreamCoupler.NONE;
 
         private boolean groups;
@@ -197,7 +197,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return this;
         }
 
-        /** The URLs that this member advertises to its peers. Default: none. */
+        /**
+         * Sets the URLs that this member advertises. A member that does not know this one yet responds to them. Default:
+         * the addresses of {@link #listen}, except for wildcard addresses such as {@code 0.0.0.0}.
+         */
         public Builder peerUrls(List<URI> urls) {
             peerUrls = urls.isEmpty() ? List.of() : PeerUrls.check(urls);
             return this;
@@ -218,7 +221,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return this;
         }
 
-        /** Decides which unknown members become remotes, up to 16. Default {@link RemotePolicy#DENY}. */
+        /**
+         * Decides which unknown senders become remotes. There are at most 16, and each expires within a minute after its
+         * last message or stream. Default: any sender except one that was passed to {@link RaftTransport#removePeer}.
+         */
         public Builder remotes(RemotePolicy policy) {
             remotePolicy = requireNonNull(policy, "policy");
             return this;
@@ -574,7 +580,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     peerUrls,
                     serverVersion,
                     peerDialect,
-                    remotePolicy,
+                    Optional.ofNullable(remotePolicy),
                     groups,
                     unknownTypes,
                     heartbeatCoalescing,

@@ -1,6 +1,7 @@
 package dev.rafthttp.transport;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.PeerUrls;
 import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.internal.client.PeerManager;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -102,6 +103,9 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         runtime.start();
         try {
             server.bind();
+            if (advertisedUrls().isEmpty()) {
+                advertise(PeerUrls.withoutWildcards(server.boundUrls()));
+            }
             uploads.ifPresent(Uploads::start);
             super.start();
             server.start();

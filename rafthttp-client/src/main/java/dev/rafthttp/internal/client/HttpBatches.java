@@ -33,6 +33,7 @@ import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.BufferUtil;
+import org.jspecify.annotations.Nullable;
 
 /** Posts the batches of one stream. Any thread. */
 final class HttpBatches implements BatchSender.Transport {
@@ -47,6 +48,9 @@ final class HttpBatches implements BatchSender.Transport {
     private final Extensions offer;
     private final Checksums checksums;
     private final String id = UUID.randomUUID().toString();
+
+    /** The incarnation that accepted the stream; null before that. */
+    private volatile @Nullable String receiver;
 
     HttpBatches(
             HttpClient http,
@@ -69,14 +73,14 @@ final class HttpBatches implements BatchSender.Transport {
     public Cancellable post(Batch batch, BatchSender.Outcome outcome) {
         ResponseText text = new ResponseText();
         ByteArrayOutputStream groups = new ByteArrayOutputStream(0);
-        AbortableRequest request = new AbortableRequest(http.newRequest(url)
-                .tag(peer.id())
+        AbortableRequest request = new AbortableRequest(headers.prepare(http.newRequest(url), peer)
                 .method(HttpMethod.POST)
                 .path(Protocol.batchPath(type))
-                .headers(headers)
+                
                 .headers(fields -> {
                     fields.put(Protocol.RAFT_TO, peer.id().toString())
                             .put(Protocol.STREAM_ID, id)
+                            .put(Protocol.INCARNATION, receiver)
                             .put(Protocol.OFFSET, batch.offset());
                     if (batch.position() == Batch.Position.FIRST) {
                         fields.put(Protocol.DIAL, headers.nextDial());
@@ -125,6 +129,8 @@ final class HttpBatches implements BatchSender.Transport {
                 }
                 ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
+                receiver = response.getHeaders().get(Protocol.INCARNATION);
+                
                 outcome.negotiated(agreed);
             }
             try {

@@ -1,7 +1,8 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.MemberId;
+import dev.rafthttp.Dialect;
 import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -10,15 +11,15 @@ import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
-import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 
 /** Posts messages to one peer's {@code /raft}. */
@@ -28,38 +29,37 @@ final class HttpPoster implements Poster {
 
     private final HttpClient http;
     private final RequestHeaders headers;
-    private final MemberId peer;
-    private final LongSupplier idleNanos;
-    private final boolean hasChecksums;
+    private final Supplier<Peer> addressee;
+    private final long readNanos;
 
-    /** @param idleNanos gives the silence after which the connection of a post counts as dead */
-    HttpPoster(HttpClient http, RequestHeaders headers, MemberId peer, boolean hasChecksums, LongSupplier idleNanos) {
-        this.hasChecksums = hasChecksums;
-        this.idleNanos = idleNanos;
+    /**
+     * @param addressee supplies the peer, which is created after its poster
+     * @param readTimeout the silence after which a post fails, before round trips are added
+     */
+    HttpPoster(HttpClient http, RequestHeaders headers, Supplier<Peer> addressee, Duration readTimeout) {
         this.http = http;
         this.headers = headers;
-        this.peer = peer;
+        this.addressee = addressee;
+        this.readNanos = readTimeout.toNanos();
     }
 
     @Override
     public void post(URI base, Message message, Outcome outcome) {
+        Peer peer = addressee.get();
         if (!http.isRunning()) {
-            outcome.failed(new PeerUnreachableException("nothing is posted to peer " + peer + " at " + base
+            outcome.failed(new PeerUnreachableException("nothing is posted to peer " + peer.id() + " at " + base
                     + " before the transport is started, or after it is closed"));
             return;
         }
         List<ByteBuffer> body = List.of(Buffers.split(ByteBuffer.wrap(message.toByteArray())));
-        http.newRequest(base)
-                .tag(peer)
-                .method(HttpMethod.POST)
+        headers.preparePost(http.newRequest(base), peer)
                 .path(Protocol.PIPELINE_PATH)
-                .headers(headers)
                 .headers(fields -> {
-                    if (hasChecksums) {
+                    if (peer.dialect() == Dialect.PUSH) {
                         fields.put(UploadHeaders.CONTENT_DIGEST, UploadHeaders.crc32c(body));
                     }
                 })
-                .idleTimeout(idleNanos.getAsLong(), TimeUnit.NANOSECONDS)
+                .idleTimeout(peer.stats().detector().closeNanos(readNanos), TimeUnit.NANOSECONDS)
                 // At this event Jetty has a connection, and writes next.
                 .onRequestBegin(request -> outcome.begun())
                 .onResponseHeaders(response ->
@@ -80,7 +80,7 @@ final class HttpPoster implements Poster {
                         } else {
                             outcome.refused(ResponseErrors.ofPost(
                                     headers.cluster(),
-                                    peer,
+                                    peer.id(),
                                     base,
                                     response,
                                     getContentAsString(StandardCharsets.UTF_8)));

@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -49,13 +50,15 @@ final class HttpSnapshots implements SnapshotClient {
     private final PeerEnvironment environment;
     private final HttpClient http;
     private final RequestHeaders headers;
+    private final Peer addressee;
     private final MemberId peer;
 
-    HttpSnapshots(PeerEnvironment environment, HttpClient http, RequestHeaders headers, MemberId peer) {
+    HttpSnapshots(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer addressee) {
         this.environment = environment;
         this.http = http;
         this.headers = headers;
-        this.peer = peer;
+        this.addressee = addressee;
+        this.peer = addressee.id();
     }
 
     @Override
@@ -63,17 +66,12 @@ final class HttpSnapshots implements SnapshotClient {
         return http.isRunning();
     }
 
-    private Request newRequest(URI url) {
-        return http.newRequest(url).tag(peer).headers(headers);
-    }
-
     @Override
     public SnapshotTransfer post(
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing) {
         // WIRE: no "Expect: 100-continue". If Go's server rejects such a request after it has begun to read the body,
         // it does not read the rest, and the reset of the connection loses the response.
-        Request request = newRequest(delivery.url())
-                .method(HttpMethod.POST)
+        Request request = headers.preparePost(http.newRequest(delivery.url()), addressee)
                 .path(Protocol.SNAPSHOT_PATH)
                 .idleTimeout(environment.config().timers().snapshotTimeout().toMillis(), TimeUnit.MILLISECONDS);
         return new OutboundSnapshot(environment, peer, message, data, delivery, pacing, request);
@@ -82,7 +80,7 @@ final class HttpSnapshots implements SnapshotClient {
     @Override
     public Cancellable request(URI url, UploadRequest asked, Outcome outcome) {
         ResponseText text = new ResponseText();
-        Request request = newRequest(url)
+        Request request = headers.prepare(http.newRequest(url), addressee)
                 .path(asked instanceof ToUpload upload ? UploadHeaders.location(upload.id()) : Protocol.UPLOADS_PATH)
                 .method(
                         asked instanceof Offer

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
@@ -10,11 +11,15 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotSender;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.eclipse.jetty.client.HttpClient;
 
 /** A peer, together with everything that dials it: its streams, posts, snapshots and prober. Any thread. */
@@ -25,6 +30,9 @@ final class PeerConnections {
     private final Dialers dialers;
     private final Prober prober;
     private final SnapshotSender snapshots;
+    private final PeerEnvironment environment;
+    private final AtomicBoolean isRemoteDialed = new AtomicBoolean();
+    private volatile Cancellable idleCheck = Cancellable.NONE;
 
     PeerConnections(
             PeerEnvironment environment,
@@ -35,23 +43,49 @@ final class PeerConnections {
             List<URI> urls,
             Dialect dialect,
             boolean remote) {
+        this.environment = environment;
         // As etcd's ConnReadTimeout, which applies to posts too.
-        long readNanos = environment.config().timers().readTimeout().toNanos();
         poster = new HttpPoster(
-                http,
-                headers,
-                id,
-                dialect == Dialect.PUSH,
-                () -> peer().stats().detector().closeNanos(readNanos));
+                http, headers, this::peer, environment.config().timers().readTimeout());
         peer = new Peer(environment, id, urls, dialect, remote, poster);
         dialers = new Dialers(environment, new HttpConnector(environment, http, headers, peer), peer);
         prober = new Prober(environment, http, peer, dialers::isMisdirected);
         snapshots = new SnapshotSender(
-                environment, peer, snapshotScheduler, new HttpSnapshots(environment, http, headers, id));
+                environment, peer, snapshotScheduler, new HttpSnapshots(environment, http, headers, peer));
     }
 
     Peer peer() {
         return peer;
+    }
+
+    /**
+     * Returns the peer in order to send a message. Groups need streams, so a remote is dialed for its first message of a
+     * group. It is not dialed earlier, because its URLs may come from the network.
+     */
+    Peer peerFor(Envelope envelope) {
+        if (peer.isRemote()
+                && envelope.group() != Envelope.NO_GROUP
+                && peer.dialect() == Dialect.PUSH
+                && isRemoteDialed.compareAndSet(false, true)) {
+            peer.expectStreams();
+            dialers.start();
+        }
+        return peer;
+    }
+
+    /** Runs a task on the executor after each period in which the peer sent nothing and kept no stream open. */
+    void whenIdle(Duration period, Runnable task) {
+        AtomicLong received = new AtomicLong();
+        Runnable check = () -> {
+            long now = peer.stats().received();
+            if (received.getAndSet(now) == now && !peer.isInUse()) {
+                environment.executor().execute(task);
+            }
+        };
+        idleCheck = environment.scheduler().repeat(check, period.toNanos(), period.toNanos());
+        if (peer.isClosed()) {
+            idleCheck.cancel();
+        }
     }
 
     Dialers dialers() {
@@ -115,6 +149,7 @@ final class PeerConnections {
 
     void close() {
         peer.close();
+        idleCheck.cancel();
         prober.close();
         dialers.close(new PeerUnreachableException("peer " + peer.id() + " has been removed or closed"));
         snapshots.close();

@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.client;
 
+import java.util.concurrent.atomic.AtomicInteger;
+
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
@@ -78,8 +80,16 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     // Changed under this.
     private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
     private volatile State state = State.NEW;
+    private volatile List<URI> advertisedUrls = List.of();
+
+    /** The remotes that have introduced themselves. */
     private final Set<MemberId> introduced = new HashSet<>();
+
+    /** The members that the default remote policy rejects. */
+    private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
+
     private boolean receiving = true;
+ private final AtomicInteger receiveEpoch = new AtomicInteger();
 
     private enum State {
         NEW,
@@ -95,6 +105,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         http = new PeerHttpClient(runtime);
 
         headers = new RequestHeaders(environment, instance);
+        advertise(config.peerUrls());
         snapshotScheduler = new SnapshotScheduler(config, environment.scheduler());
         unknownPeerLog = new LogLimiter(environment.scheduler()::nanoTime);
         runtime.tls().ifPresent(files -> files.watch(now -> renewStreams(files.files())));
@@ -133,7 +144,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         if (to == null) {
             droppedForUnknown(envelope);
         } else {
-            to.peer().send(envelope);
+            to.peerFor(envelope).send(envelope);
         }
     }
 
@@ -144,7 +155,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
             droppedForUnknown(envelope);
             return false;
         }
-        return to.peer().enqueue(envelope);
+        return to.peerFor(envelope).enqueue(envelope);
     }
 
     @Override
@@ -169,7 +180,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to != null) {
-            return to.peer().sendWithBackpressure(envelope);
+            return to.peerFor(envelope).sendWithBackpressure(envelope);
         }
         droppedForUnknown(envelope);
         return RaftCallback.TAKEN;
@@ -250,6 +261,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         }
         PeerUrls.check(urls);
         checkChecksums(id, dialect);
+        removed.remove(id);
         if (!isKept(id, remote)) {
             PeerConnections added = new PeerConnections(
                     environment, http.jetty(), headers, snapshotScheduler, id, urls, dialect, remote);
@@ -268,12 +280,14 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     }
 
     /**
-     * Whether an added peer or remote is ignored, because the member is present. A present remote is replaced when it
-     * becomes a peer.
+     * Returns whether an addition is ignored because the member is present. A peer replaces any remote, and anything
+     * replaces a remote that has introduced itself.
      */
-    private boolean isKept(MemberId id, boolean remote) {
+    private synchronized boolean isKept(MemberId id, boolean remote) {
         PeerConnections present = peers.get(id);
-        return present != null && (remote || !present.peer().isRemote());
+        return present != null
+                && !introduced.contains(id)
+                && (remote || !present.peer().isRemote());
     }
 
     /** What the insertion of a peer has changed. */
@@ -285,6 +299,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         if (state == State.CLOSED || isKept(peer.id(), peer.isRemote())) {
             return new Inserted(false, false, null);
         }
+        introduced.remove(peer.id());
         if (!receiving) {
             // Calls no user code, because a new peer has neither streams nor a backlog.
             peer.stopReceiving();
@@ -325,12 +340,14 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public void removePeer(MemberId id) {
-        PeerConnections removed;
+        PeerConnections present;
         synchronized (this) {
-            removed = peers.remove(id);
+            removed.add(id);
+            introduced.remove(id);
+            present = peers.remove(id);
         }
-        if (removed != null) {
-            removed.close();
+        if (present != null) {
+            present.close();
             LOG.info("removed peer {}", id);
         }
     }
@@ -389,7 +406,8 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
 
     @Override
     public void stopReceiving() {
-        setReceiving(false).forEach(each -> each.peer().stopReceiving());
+        receiveEpoch.incrementAndGet();
+setReceiving(false).forEach(each -> each.peer().stopReceiving());
     }
 
     @Override
@@ -401,6 +419,11 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     private synchronized List<PeerConnections> setReceiving(boolean value) {
         receiving = value;
         return List.copyOf(peers.values());
+    }
+
+    @Override
+    public boolean isRemote(MemberId member) {
+        return find(member).filter(Peer::isRemote).isPresent();
     }
 
     @Override
@@ -474,16 +497,33 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     }
 
     @Override
-    public void introduced(MemberId id, List<URI> urls) {
-        if (mayIntroduceItself(id) && isAllowed(id, urls)) {
-            addIntroduced(id, urls);
+ public int receiveEpoch() { return receiveEpoch.get(); }
+
+@Override
+    public List<URI> advertisedUrls() {
+        return advertisedUrls;
+    }
+
+    /** Sets the URLs that this member advertises. */
+    protected final void advertise(List<URI> urls) {
+        advertisedUrls = List.copyOf(urls);
+        headers.advertise(urls);
+    }
+
+    @Override
+    public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
+        if (mayIntroduce(id) && isAllowed(id, urls)) {
+            addIntroduced(id, urls, dialect);
+        }
+        synchronized (this) {
+            return !introduced.contains(id) || peer(id).urls().urls().equals(urls);
         }
     }
 
     /** The policy is the user's code. No lock is held while it runs. */
     private boolean isAllowed(MemberId id, List<URI> urls) {
         try {
-            return config.remotePolicy().allows(id, urls);
+            return config.remotePolicy().map(policy -> policy.allows(id, urls)).orElseGet(() -> !removed.contains(id));
         } catch (RuntimeException | Error e) {
             FatalErrors.report(e);
             if (unknownPeerLog.acquire() >= 0) {
@@ -493,26 +533,41 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         }
     }
 
-    private void addIntroduced(MemberId id, List<URI> urls) {
-        PeerConnections added = new PeerConnections(
-                environment, http.jetty(), headers, snapshotScheduler, id, urls, config.peerDialect(), true);
+    private void addIntroduced(MemberId id, List<URI> urls, Dialect dialect) {
+        PeerConnections added =
+                new PeerConnections(environment, http.jetty(), headers, snapshotScheduler, id, urls, dialect, true);
         Inserted inserted;
         synchronized (this) {
-            if (!mayIntroduceItself(id)) {
+            if (!mayIntroduce(id)) {
                 return;
             }
-            introduced.add(id);
             inserted = insert(added);
+            introduced.add(id);
         }
         begin(added, inserted);
+        added.whenIdle(config.timers().remoteIdleTime(), () -> expire(added));
     }
 
-    private synchronized boolean mayIntroduceItself(MemberId id) {
-        introduced.removeIf(each -> find(each).filter(Peer::isRemote).isEmpty());
-        return state != State.CLOSED
-                && !id.equals(config.memberId())
-                && !peers.containsKey(id)
-                && introduced.size() < config.capacities().maxRemotes();
+    private synchronized boolean mayIntroduce(MemberId id) {
+        if (state == State.CLOSED || id.equals(config.memberId()) || peers.containsKey(id)) {
+            return false;
+        }
+        int limit = config.capacities().maxRemotes();
+        if (introduced.size() >= limit && unknownPeerLog.acquire() >= 0) {
+            LOG.warn("cannot accept member {} as a remote: the limit of {} is reached; add it as a peer", id, limit);
+        }
+        return introduced.size() < limit;
+    }
+
+    private void expire(PeerConnections remote) {
+        MemberId id = remote.peer().id();
+        synchronized (this) {
+            if (!peers.remove(id, remote)) {
+                return;
+            }
+            introduced.remove(id);
+        }
+        remote.close(); environment.received().forget(id); LOG.info("removed idle remote {}", id);
     }
 
     @Override

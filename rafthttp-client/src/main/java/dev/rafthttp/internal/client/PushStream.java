@@ -95,7 +95,7 @@ final class PushStream implements DialledStream, StreamSink {
                 .tag(peer.id())
                 .method(HttpMethod.POST)
                 .path(Protocol.pushPath(type))
-                .headers(headers)
+                .headers(headers::addNumbered)
                 .headers(fields -> fields.put(Protocol.RAFT_TO, peer.id().toString())
                         .put(Protocol.DIAL, headers.nextDial())
                         .put(Protocol.EXTENSIONS, offer.header().orElse(""))
@@ -169,7 +169,8 @@ final class PushStream implements DialledStream, StreamSink {
         if (response.getHeaders().contains(Protocol.CLUSTER_ID)) {
             hasMemberResponded = true;
         }
-        ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
+        RequestHeaders.learnIncarnation(cluster, peer, response);
+ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
         }
@@ -179,6 +180,7 @@ final class PushStream implements DialledStream, StreamSink {
             return;
         }
         ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
+        
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());
         Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));

@@ -127,6 +127,7 @@ final class ResponseErrors {
     private static Map<String, List<String>> headers(Response response) {
         return response.getHeaders().stream()
                 .filter(field -> field.getHeader() == null || !OF_ONE_HOP.contains(field.getHeader()))
+                .filter(field -> !field.is(Protocol.INCARNATION))
                 .collect(Collectors.groupingBy(
                         HttpField::getName,
                         LinkedHashMap::new,

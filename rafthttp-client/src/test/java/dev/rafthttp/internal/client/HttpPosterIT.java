@@ -87,6 +87,7 @@ class HttpPosterIT {
                                 "X-Min-Cluster-Version: 3.0.0",
                                 "X-Etcd-Cluster-ID: c1",
                                 "X-Rafthttp-Instance: (a UUID)",
+                                "X-Rafthttp-Sequence: (a number)",
                                 "X-PeerURLs: http://10.0.0.1:2380,http://10.0.0.2:2380"));
     }
 
@@ -120,7 +121,8 @@ class HttpPosterIT {
 
     @Test
     void shouldCountDroppedWhenThePeerRefuses() {
-        peer.respond(POST, "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 5\r\n\r\nsorry");
+        peer.respond(
+                POST, "HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 5\r\n\r\nsorry");
         start(config(), peer.url());
 
         manager.send(heartbeat(1));
@@ -195,8 +197,8 @@ class HttpPosterIT {
 
         for (int sent = 1; sent <= 5; sent++) {
             manager.send(heartbeat(sent));
-            long refused = sent;
-            await().until(() -> lane(manager, Lane.PIPELINE).dropped().equals(Map.of(DropReason.REFUSED, refused)));
+            long inDoubt = sent;
+            await().until(() -> lane(manager, Lane.PIPELINE).inDoubt() == inDoubt);
         }
     }
 

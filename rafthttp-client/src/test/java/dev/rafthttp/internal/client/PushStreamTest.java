@@ -71,6 +71,7 @@ class PushStreamTest {
                                     "X-Min-Cluster-Version: 3.0.0",
                                     "X-Etcd-Cluster-ID: c1",
                                     "X-Rafthttp-Instance: (a UUID)",
+                                    "X-Rafthttp-Sequence: (a number)",
                                     "X-PeerURLs: http://10.0.0.1:2380,http://10.0.0.2:2380",
                                     "X-Raft-To: b2"));
         }

@@ -44,10 +44,11 @@ record ReceivedHeaders(String requestLine, List<String> fields) {
         return line.isEmpty() ? null : line.toString();
     }
 
-    /** The fields, with a word for the instance, which is another one for each transport. */
+    /** The fields, with placeholders for the instance and the sequence number, which vary. */
     List<String> knownFields() {
         return fields.stream()
                 .map(field -> field.replaceFirst("(X-Rafthttp-Instance: )[0-9a-f-]{36}$", "$1(a UUID)"))
+                .map(field -> field.replaceFirst("(X-Rafthttp-Sequence: )\\d+$", "$1(a number)"))
                 .toList();
     }
 

@@ -143,7 +143,7 @@ class SnapshotSenderIT {
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(1);
         assertThat(lane(manager, Lane.PIPELINE).delivered()).isEqualTo(1);
 
-        respond("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n");
+        respond("HTTP/1.1 500 Internal Server Error\r\nX-Etcd-Cluster-ID: c1\r\nContent-Length: 0\r\n\r\n");
         failureOf(send(snapshot(2), new ByteArrayInputStream(new byte[10]), 10));
         assertThat(lane(manager, Lane.PIPELINE).sent()).isEqualTo(2);
         assertThat(lane(manager, Lane.PIPELINE).dropped()).isEqualTo(Map.of(DropReason.REFUSED, 1L));
@@ -263,6 +263,7 @@ class SnapshotSenderIT {
                                 "X-Min-Cluster-Version: 3.0.0",
                                 "X-Etcd-Cluster-ID: c1",
                                 "X-Rafthttp-Instance: (a UUID)",
+                                "X-Rafthttp-Sequence: (a number)",
                                 "X-PeerURLs: http://10.0.0.1:2380,http://10.0.0.2:2380"));
     }
 

@@ -75,6 +75,12 @@ public final class MemoryBudget {
                 peer, any -> peer.map(id -> share("from peer " + id)).orElseGet(this::shareOfAnybody));
     }
 
+    /** Discards a member's share and its parts. Open charges stay valid. */
+    public synchronized void forget(MemberId peer) {
+        senders.remove(Optional.of(peer));
+        senders.values().forEach(share -> share.forget(peer));
+    }
+
     /** Opens the account of one stream or request. */
     public Charge open() {
         return new Charge();

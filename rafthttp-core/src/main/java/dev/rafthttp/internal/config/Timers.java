@@ -93,6 +93,11 @@ public record Timers(
                 Redial.DEFAULT);
     }
 
+    /** Returns the inactivity after which a remote may expire: 30 s by default, which outlasts several elections. */
+    public Duration remoteIdleTime() {
+        return streamTimeout.multipliedBy(6);
+    }
+
     private static Duration atLeastDefault(Duration unreachableTimeout) {
         return unreachableTimeout.compareTo(DEFAULT_UNREACHABLE_TIMEOUT) > 0
                 ? unreachableTimeout

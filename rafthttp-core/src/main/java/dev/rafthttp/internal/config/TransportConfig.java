@@ -27,7 +27,7 @@ public record TransportConfig(
         List<URI> peerUrls,
         ServerVersion serverVersion,
         Dialect peerDialect,
-        RemotePolicy remotePolicy,
+        Optional<RemotePolicy> remotePolicy,
         boolean groups,
         boolean unknownTypes,
         Duration heartbeatCoalescing,
@@ -47,6 +47,11 @@ public record TransportConfig(
 
     /** An application's own TLS context, and whether peers that dial need a certificate. */
     public record TlsContext(SSLContext context, boolean clientCertAuth) {}
+
+    /** Returns whether this member has TLS settings, for listening or for dialing. */
+    public boolean hasTls() {
+        return tls.isPresent() || tlsContext.isPresent();
+    }
 
     /** Whether messages are accepted only from peers that have a certificate. */
     public boolean requiresCertificates() {

@@ -34,6 +34,7 @@ public final class BatchReceiver {
     private final long holdNanos;
     private final Mailbox mailbox;
     private final StreamReceiver receiver;
+    private final Extensions extensions;
 
     /** How many bytes of the stream have arrived. */
     private long offset;
@@ -47,7 +48,8 @@ public final class BatchReceiver {
     private @Nullable Responder waiting;
     private Cancellable deadline = Cancellable.NONE;
 
-    BatchReceiver(PeerEnvironment environment, Function<InboundStream, StreamReceiver> accept) {
+    BatchReceiver(PeerEnvironment environment, Extensions extensions, Function<InboundStream, StreamReceiver> accept) {
+        this.extensions = extensions;
 
         this.scheduler = environment.scheduler();
         this.holdNanos = environment.config().timers().ackIdleInterval().toNanos();
@@ -63,6 +65,11 @@ public final class BatchReceiver {
                 mailbox.executeLater(BatchReceiver.this::readIfPaused);
             }
         });
+    }
+
+    /** Returns the extensions that were negotiated for the stream. */
+    public Extensions extensions() {
+        return extensions;
     }
 
     boolean isClosed() {

@@ -31,7 +31,8 @@ public record DialNumber(String instance, long number) {
                 : NONE;
     }
 
-    boolean isBefore(DialNumber other) {
-        return instance.equals(other.instance) && number < other.number;
+    /** Returns whether this dial repeats the other one, or precedes it. */
+    boolean isSupersededBy(DialNumber other) {
+        return !equals(NONE) && instance.equals(other.instance) && number <= other.number;
     }
 }

@@ -78,7 +78,7 @@ final class InboundLane {
 
     /** Takes a new stream, and closes the one before it; or closes the new one, if its sender has given it up for a later one. */
     void accepted(StreamReceiver receiver, DialNumber dial) {
-        if (dial.isBefore(lastDial)) {
+        if (dial.isSupersededBy(lastDial)) {
             receiver.close(new PeerUnreachableException("a later dial of the same process has arrived before it"));
             return;
         }

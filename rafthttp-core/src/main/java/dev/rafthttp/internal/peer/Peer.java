@@ -1,5 +1,8 @@
 package dev.rafthttp.internal.peer;
 
+import java.net.ConnectException;
+import dev.rafthttp.internal.protocol.Protocol;
+
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -34,6 +37,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.RefusalResponse;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -119,6 +123,7 @@ public final class Peer {
     private final AtomicInteger receiveEpoch = new AtomicInteger();
 
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
+    private volatile @Nullable String incarnation;
     private volatile boolean paused;
     private volatile boolean closed;
 
@@ -139,7 +144,7 @@ public final class Peer {
     /**
      * @param urls the peer's URLs
      * @param dialect decides which member dials the streams
-     * @param remote whether the peer has no streams, and is reached only by the pipeline
+     * @param remote whether the member is a remote, which is neither probed nor dialed at first
      * @throws IllegalArgumentException if there is no URL, or if one is not of the form {@code http://host:port}
      */
     public Peer(
@@ -369,7 +374,7 @@ public final class Peer {
     }
 
     private boolean mayTakeGroups() {
-        return dialect == Dialect.PUSH && !remote;
+        return dialect == Dialect.PUSH;
     }
 
     private int maxBytes(Lane lane) {
@@ -467,6 +472,20 @@ public final class Peer {
                 : frames;
     }
 
+    /** Lets the lanes of a remote queue messages, because its streams are about to be dialed. */
+    public void expectStreams() {
+        msgApp.expectDial();
+        message.expectDial();
+    }
+
+    /** Returns whether the peer has dialed a stream that is open, or a snapshot is in flight. */
+    public boolean isInUse() {
+        Direction dialedByPeer = dialect == Dialect.PUSH ? Direction.INBOUND : Direction.OUTBOUND;
+        return hasStream(StreamType.MSGAPP, dialedByPeer)
+                || hasStream(StreamType.MESSAGE, dialedByPeer)
+                || !stats.snapshots().isEmpty();
+    }
+
     /** Whether a lane has an open stream in one direction. */
     public boolean hasStream(StreamType type, Direction direction) {
         return direction == Direction.OUTBOUND
@@ -512,6 +531,23 @@ public final class Peer {
      */
     public Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
         return duplicates.rivalOfPost(origin);
+    }
+
+    /** Returns the peer's last known {@link Protocol#INCARNATION}; null if it is unknown. */
+    public @Nullable String incarnation() {
+        return incarnation;
+    }
+
+    /** Sets the incarnation for which posts are meant. Null lets any incarnation accept them. */
+    public void setIncarnation(@Nullable String value) {
+        incarnation = value;
+    }
+
+    /** Forgets the incarnation if nothing listens at the peer's URL, or the next process would reject the first posts. */
+    public void requestFailed(Throwable failure) {
+        if (failure instanceof ConnectException || failure.getCause() instanceof ConnectException) {
+            incarnation = null;
+        }
     }
 
     /** The peer has responded to a probe, with this {@code X-Rafthttp-Instance-Digest} or without one. */
@@ -581,6 +617,7 @@ public final class Peer {
     public BatchReceiver acceptBatches(StreamType type, String id, DialNumber dial, Extensions extensions) {
         BatchReceiver receiver = new BatchReceiver(
                 environment,
+                extensions,
                 stream -> accept(type, stream, environment.config().timers().streamTimeout(), dial, extensions));
         batches.values().removeIf(BatchReceiver::isClosed);
         batches.put(type + id, receiver);
@@ -656,8 +693,7 @@ public final class Peer {
         }
         if (group != Envelope.NO_GROUP && !mayTakeGroups()) {
             stats.dropped(Lane.PIPELINE, group, m, DropReason.GROUPS_UNSUPPORTED);
-            throw new PeerUnreachableException(
-                    "peer " + id + " takes no groups: it is a remote, or speaks etcd's dialect");
+            throw new PeerUnreachableException("peer " + id + " speaks etcd's dialect, which has no groups");
         }
         if (ofGroup >= MAX_SNAPSHOTS || ofAll >= MAX_SNAPSHOTS_OF_GROUPS) {
             stats.dropped(Lane.PIPELINE, group, m, DropReason.QUEUE_FULL);
@@ -727,6 +763,7 @@ public final class Peer {
 
     /** A dial of one of the peer's URLs has failed. The next dial uses another URL. */
     void dialFailed(StreamType type, URI url, RaftTransportException cause) {
+        requestFailed(cause);
         urls.unreachable(url);
         writer(type).dialFailed();
         stats.dialFailed(type, url, cause);
@@ -774,7 +811,7 @@ public final class Peer {
         return dialect;
     }
 
-    /** Whether the peer has no streams, and is reached only by the pipeline. */
+    /** Returns whether the member is a remote rather than a peer. */
     public boolean isRemote() {
         return remote;
     }

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
 import java.net.URI;
 import java.util.List;
@@ -19,10 +20,18 @@ public interface PeerRegistry {
     List<Peer> all();
 
     /**
-     * An unknown member has sent a request that names its own URLs, which are valid. Makes the member a remote, if the
-     * configured policy and limit allow it.
+     * Makes an unknown sender a remote, if the policy and the limit allow it. Does nothing for a known member.
+     *
+     * @param urls valid URLs that the sender advertises
+     * @return false if another sender has introduced itself under this ID with other URLs, and has not expired
      */
-    void introduced(MemberId id, List<URI> urls);
+    boolean introduced(MemberId id, List<URI> urls, Dialect dialect);
+
+    /** Returns how often this member has stopped receiving because its Raft node detached. */
+    int receiveEpoch();
+
+    /** Returns the URLs that this member advertises; possibly none. */
+    List<URI> advertisedUrls();
 
     /** Whether the transport has been started and not closed, so that streams may be accepted. */
     boolean isRunning();

@@ -150,7 +150,7 @@ final class Pipeline {
                 urls.unreachable(url);
                 stats.postRefused(message, cause);
                 if (cause.getCause() instanceof RefusalResponse response
-                        && response.status() == Refusal.NO_NODE.status()) {
+                        && Refusal.meansUnavailable(response.status())) {
                     dropQueued(DropReason.STREAM_LOST);
                 }
             });

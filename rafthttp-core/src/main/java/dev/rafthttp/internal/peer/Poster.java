@@ -24,7 +24,7 @@ public interface Poster {
         /** The peer's Raft has taken the message. */
         void delivered();
 
-        /** The peer responded, and has not taken the message. */
+        /** The peer, or a proxy in front of it, responded with an error. */
         void refused(RaftTransportException cause);
 
         /** No response came. If the post had not {@linkplain #begun begun}, nothing of it was written. */

@@ -100,7 +100,7 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** The peer responded, and has not taken the snapshot. */
+    /** The peer, or a proxy in front of it, responded with an error. */
     public void refused(RaftTransportException cause) {
         if (end(false)) {
             urls.unreachable(url);

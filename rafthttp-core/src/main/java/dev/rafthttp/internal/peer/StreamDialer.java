@@ -75,9 +75,6 @@ final class StreamDialer {
 
     private static final long MAX_TRIAL_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(4);
 
-    /** With these a proxy says that the peer is down. */
-    private static final Set<Integer> GATEWAY_ERRORS = Set.of(502, 503, 504);
-
     private static final Pattern MILLIS = Pattern.compile("\\d{1,19} ms");
 
     private final PeerEnvironment environment;
@@ -432,7 +429,7 @@ final class StreamDialer {
         }
         RefusalResponse response = cause.getCause() instanceof RefusalResponse given ? given : null;
         boolean isMembersReason = response != null && isMembersReason(response);
-        if (response != null && !isMembersReason && !GATEWAY_ERRORS.contains(response.status())) {
+        if (response != null && !isMembersReason && !Refusal.meansUnavailable(response.status())) {
             // It may no longer know batches, and need not name its cluster when it does not know a path.
             prefersBatches = false;
         }

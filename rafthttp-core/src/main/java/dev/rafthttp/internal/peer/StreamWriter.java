@@ -63,7 +63,6 @@ final class StreamWriter {
     private final Mailbox mailbox;
     private final Flusher flusher;
     private final QueueAge age;
-    private final Phase unattached;
 
     /** Whether a selector's thread will write the lane when it has finished reading. */
     private final AtomicBoolean isFlushDeferred = new AtomicBoolean();
@@ -77,6 +76,7 @@ final class StreamWriter {
     private volatile long heardNanos;
     private volatile long idleAllowanceNanos;
 
+    private Phase unattached;
     private @Nullable OutboundStream current;
 
     /** Why the lane has been closed; null if it is open. */
@@ -312,6 +312,16 @@ final class StreamWriter {
         endedNanos = clock.nanoTime();
         stream.end(cause);
         underWay = 0;
+    }
+
+    /** Switches to streams that this member dials. Messages then wait for the outcome of each dial. */
+    void expectDial() {
+        mailbox.execute(() -> {
+            unattached = Phase.CONNECTING;
+            if (current == null && closeCause == null) {
+                phase = unattached;
+            }
+        });
     }
 
     /** A dial has failed. If no stream is attached, the lane is detached until one is. */

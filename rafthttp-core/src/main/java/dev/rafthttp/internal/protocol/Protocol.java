@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.protocol;
 
+import java.util.zip.CRC32C;
+
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.StreamType;
 
@@ -96,6 +98,18 @@ public final class Protocol {
      * <p>WIRE: this header is ours.
      */
     public static final String INSTANCE_DIGEST = "X-Rafthttp-Instance-Digest";
+
+    /**
+     * In the response to a numbered request: an opaque value that changes when the responder's process or Raft node restarts.
+     * A post or batch repeats the last known value. Another incarnation rejects it, because it may be a repeat or too old.
+     */
+    public static final String INCARNATION = "X-Rafthttp-Incarnation";
+
+    /**
+     * In a request that carries messages: a decimal number, higher for each request of the same {@link #INSTANCE}. The
+     * receiver handles each number once.
+     */
+    public static final String SEQUENCE = "X-Rafthttp-Sequence";
 
     /**
      * Extensions of the push dialect, separated by commas: in the request those that the sender offers, in the response those of

@@ -55,6 +55,8 @@ public enum Refusal {
     INVALID_BATCH(400, "invalid batch"),
     UNKNOWN_STREAM(409, "no such stream"),
     OFFSET_MISMATCH(409, "offset mismatch"),
+    /** Raft may or may not have received the request's message. */
+    OUTCOME_UNKNOWN(409, "outcome unknown"),
 
     POST_TOO_LARGE(413, "raft message too large", Meaning.TOO_LARGE),
     POST_OUT_OF_MEMORY(503, "no memory for the raft message"),
@@ -164,6 +166,11 @@ public enum Refusal {
     /** WIRE: whether etcd may take a status for its removal, whoever has sent it. */
     public static boolean mayMeanRemoval(int status) {
         return status == REMOVED_MEMBER.status || status == POST_FROM_REMOVED_MEMBER.status;
+    }
+
+    /** Returns whether a member or a proxy uses a status to say that the member cannot accept messages now. */
+    public static boolean meansUnavailable(int status) {
+        return status >= 502 && status <= 504;
     }
 
     private static Meaning claimed(Asked asked, int status, String words) {

@@ -118,6 +118,9 @@ final class SnapshotUpload implements SnapshotTransfer {
     /** Whether a request to complete may have arrived, so that Raft may have the message. */
     private boolean mayBeDelivered;
 
+    /** Whether a request to complete has failed without a response from the receiver. */
+    private boolean hasUnansweredCompletion;
+
     private Cancellable ticks = Cancellable.NONE;
     private long progressNanos;
     private long heardNanos;
@@ -260,6 +263,7 @@ final class SnapshotUpload implements SnapshotTransfer {
             return;
         }
         mayBeDelivered = false;
+        hasUnansweredCompletion = false;
         upload = accepted;
         delivery.begun();
         window.limitParts(accepted.maxPartBytes());
@@ -516,7 +520,10 @@ final class SnapshotUpload implements SnapshotTransfer {
                 retry(RetryReason.BUSY, cause);
             default -> {
                 delivery.begun();
-                delivery.refused(cause);
+                // A rejected retry says nothing about the request whose response was lost.
+                if (!hasUnansweredCompletion) {
+                    delivery.refused(cause);
+                }
                 fail(cause);
             }
         }
@@ -556,6 +563,7 @@ final class SnapshotUpload implements SnapshotTransfer {
         }
         abortRequests();
         if (reason == RetryReason.CONNECTION || reason == RetryReason.TIMEOUT) {
+            hasUnansweredCompletion = mayBeDelivered;
             delivery.changeUrl();
         }
         if (phase == Phase.MATCH || phase == Phase.SEND) {

@@ -24,6 +24,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.spi.relay.RefusalResponse;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
@@ -312,14 +313,18 @@ public class PeerStats {
         }
     }
 
-    /** The peer responded to a post, and has not taken its message. */
+    /** A post got a response other than success. Its message counts as dropped only if the peer itself says so. */
     public void postRefused(Message m, RaftTransportException cause) {
         postRefused(Envelope.NO_GROUP, m, cause);
     }
 
     /** The same for a post or upload of any group. */
     public void postRefused(long group, Message m, RaftTransportException cause) {
-        dropped(Lane.PIPELINE, group, m, DropReason.REFUSED);
+        if (cause.getCause() instanceof RefusalResponse response && !response.isDefinite()) {
+            inDoubt(Lane.PIPELINE, 1);
+        } else {
+            dropped(Lane.PIPELINE, group, m, DropReason.REFUSED);
+        }
         if (cause instanceof RemovedMemberException removed) {
             reports.removed(removed);
         }

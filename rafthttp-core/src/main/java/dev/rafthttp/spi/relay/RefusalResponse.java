@@ -1,5 +1,7 @@
 package dev.rafthttp.spi.relay;
 
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,6 +41,18 @@ public final class RefusalResponse extends Exception {
 
     public String body() {
         return body;
+    }
+
+    /**
+     * Returns whether a member reports that it did not accept the request. Any other response, such as a proxy's 504,
+     * leaves the message in doubt.
+     */
+    public boolean isDefinite() {
+        return status >= 400
+                && header(Protocol.CLUSTER_ID) != null
+                && Refusal.statedBy(status, body.strip())
+                        .filter(stated -> stated == Refusal.OUTCOME_UNKNOWN || stated == Refusal.NOT_A_MEMBER)
+                        .isEmpty();
     }
 
     /** The first value of a header, whose name may have any case; null if there is none. */

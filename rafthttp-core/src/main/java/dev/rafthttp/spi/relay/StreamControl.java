@@ -64,6 +64,9 @@ public interface StreamControl {
      */
     void stopReceiving();
 
+    /** Returns whether a member is a remote now. */
+    boolean isRemote(MemberId member);
+
     /** Accepts messages again after {@link #stopReceiving}. */
     void startReceiving();
 

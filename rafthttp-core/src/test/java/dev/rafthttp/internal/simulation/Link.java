@@ -47,6 +47,11 @@ final class Link implements PeerListener {
     private long openStreams;
     private boolean waitsForSpace;
     long lostStreams;
+
+    /** Posts that the receiver's Raft has taken. */
+    long acceptedPosts;
+
+    private long arrived;
     private boolean hasDoubts;
     private boolean hasGroups;
 
@@ -65,7 +70,7 @@ final class Link implements PeerListener {
                 List.of(URI.create("http://10.0.0." + to + ":2380")),
                 dialect,
                 false,
-                network.poster(owner, to));
+                network.poster(this));
         this.dialers = new Dialers(environment, network.connector(owner, peer), peer);
         this.snapshots = new SnapshotSender(
                 environment, peer, owner.snapshotScheduler, new SnapshotRequests(world, network, owner, to));
@@ -119,6 +124,7 @@ final class Link implements PeerListener {
 
     /** The receiver's Raft has been given a message. */
     void arrived(Message message) {
+        arrived++;
         unexplained -= countOf(message.getType());
     }
 
@@ -257,8 +263,13 @@ final class Link implements PeerListener {
         });
         require(openStreams == 0 && !waitsForSpace, "a stream or a sender is left");
         require(peer.status().snapshots().isEmpty(), "a snapshot is left in the status");
+        LaneStatus posts = Objects.requireNonNull(peer.status().lanes().get(Lane.PIPELINE));
+        require(
+                acceptedPosts <= posts.delivered() + posts.inDoubt(),
+                "more posts arrived than are delivered or in doubt");
         // etcd's dialect confirms nothing, so what is lost on its streams is not counted.
         if (peer.dialect() == Dialect.PUSH) {
+            require(arrived <= settled - refusedPosts, "more messages arrived than are delivered or in doubt");
             require(sent == settled, "sent is not delivered + refused + in doubt");
             require(
                     unexplained

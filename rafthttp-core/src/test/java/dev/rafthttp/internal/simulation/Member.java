@@ -10,6 +10,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.peer.WriteScheduler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.snapshot.Uploads;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -41,6 +43,8 @@ final class Member implements RaftCallback {
     final World.Host host;
     final TransportConfig config;
     final MemoryBudget received;
+    final String instance;
+    final RequestHistory<Optional<Runnable>> history = new RequestHistory<>(Optional.empty());
 
     CompletableFuture<Void> stall = CompletableFuture.completedFuture(null);
 
@@ -75,8 +79,7 @@ final class Member implements RaftCallback {
     private final WriteScheduler writes;
     private final Map<MemberId, Link> links = new TreeMap<>();
     private boolean running = true;
-    private final String instance;
-    private long dials;
+    private long sequence;
     private long slowUntil;
     private boolean holdsOnlyProposals;
 
@@ -127,7 +130,11 @@ final class Member implements RaftCallback {
     }
 
     DialNumber nextDial() {
-        return new DialNumber(instance, ++dials);
+        return new DialNumber(instance, ++sequence);
+    }
+
+    RequestHistory.RequestId nextRequest() {
+        return new RequestHistory.RequestId(id, instance, ++sequence);
     }
 
     boolean isRunning() {

@@ -65,6 +65,7 @@ final class Network {
 
     static final Duration PROXY_MAX_AGE = Duration.ofSeconds(3);
 
+    private final ReplayingProxy proxy;
     private final Map<MemberId, Proxy> proxies = new HashMap<>();
 
     /** The streams of batches that are open at their senders. */
@@ -84,6 +85,7 @@ final class Network {
         this.checker = checker;
         this.world = world;
         this.members = members;
+        this.proxy = new ReplayingProxy(world, checker, members);
     }
 
     List<Socket> sockets() {
@@ -162,21 +164,44 @@ final class Network {
         return near;
     }
 
-    Poster poster(Member client, MemberId server) {
+    /** Passes a finite request that has reached the far end of its connection to the member there. */
+    void pass(Socket far, ReplayingProxy.Exchange exchange) {
+        proxy.pass(exchange, far.owner, losesPosts, response -> {
+            if (far.isOpen()) {
+                far.send(response);
+            }
+        });
+    }
+
+    Poster poster(Link link) {
+        Member client = link.owner;
+        MemberId server = link.to;
         return (url, message, outcome) -> {
             if (!members.apply(server).isRunning()) {
                 client.host.execute(() -> outcome.failed(new ConnectException("connection refused")));
                 return;
             }
             outcome.begun();
+            ReplayingProxy.Exchange exchange = new ReplayingProxy.Exchange(
+                    client.nextRequest(),
+                    link.peer.incarnation(),
+                    (receiver, respond) -> receiver.takePost(client, message).whenComplete((taken, failure) -> {
+                        link.acceptedPosts += failure == null ? 1 : 0;
+                        respond.accept(() -> {
+                            link.peer.setIncarnation(receiver.instance);
+                            if (failure == null) {
+                                outcome.delivered();
+                            } else {
+                                outcome.refused(new PeerUnreachableException("refused: " + failure));
+                            }
+                        });
+                    }),
+                    outcome::refused);
             Socket near = connect(
                     client,
                     server,
-                    far -> far.owner.takePost(client, message).whenComplete((taken, failure) -> {
-                        far.send(
-                                failure == null
-                                        ? outcome::delivered
-                                        : () -> outcome.refused(new PeerUnreachableException("refused: " + failure)));
+                    far -> proxy.pass(exchange, far.owner, losesPosts, response -> {
+                        far.send(response);
                         far.close(new EOFException("the response is complete"));
                     }));
             Cancellable timeout =
@@ -350,7 +375,10 @@ final class Network {
                     near().reset();
                 });
             }
-            far.send(() -> attach(agreed));
+            far.send(() -> {
+                peer.setIncarnation(far.owner.instance);
+                attach(agreed);
+            });
             // A stream that has ended properly leaves its connection open for the last acknowledgement.
             boolean[] released = {false};
             InboundStream connection = new InboundStream() {
@@ -428,6 +456,7 @@ final class Network {
         private final DialNumber dial;
         private final String id = Long.toHexString(world.random.nextLong());
         private Extensions agreed = Extensions.NONE;
+        private @Nullable String receiver;
 
         Batches(Member client, Peer peer, StreamType type, DialledStream.Listener listener) {
             this.client = client;
@@ -444,7 +473,12 @@ final class Network {
                 client.host.execute(() -> outcome.failed(new FrameTooLargeException("413")));
                 return Cancellable.NONE;
             }
-            Socket near = connect(client, peer.id(), far -> serve(far, batch, outcome));
+            ReplayingProxy.Exchange exchange = new ReplayingProxy.Exchange(
+                    client.nextRequest(),
+                    receiver,
+                    (server, respond) -> serve(server, respond, batch, outcome),
+                    outcome::failed);
+            Socket near = connect(client, peer.id(), far -> pass(far, exchange));
             near.onClose(cause -> outcome.failed(new PeerUnreachableException("no response: " + cause)));
             if (!near.isHealthy()) {
                 silencedPosts.add(near);
@@ -456,12 +490,14 @@ final class Network {
             return () -> near.close(new IOException("aborted"));
         }
 
-        private void serve(Socket far, Batch batch, BatchSender.Outcome outcome) {
+        private void serve(Member server, Consumer<Runnable> send, Batch batch, BatchSender.Outcome outcome) {
             BatchReceiver.Responder responder = new BatchReceiver.Responder() {
                 @Override
                 public void respond(Batch.Response response) {
-                    far.send(() -> {
+                    send.accept(() -> {
                         if (batch.position() == Batch.Position.FIRST) {
+                            receiver = server.instance;
+                            peer.setIncarnation(receiver);
                             outcome.negotiated(agreed);
                         }
 
@@ -472,14 +508,14 @@ final class Network {
                 @Override
                 public void refuse(Refusal refusal, String why) {
                     world.require(refusal != Refusal.OFFSET_MISMATCH || why.contains("backpressure"), () -> why);
-                    far.send(() -> outcome.refused(new PeerUnreachableException(why)));
+                    send.accept(() -> outcome.refused(new PeerUnreachableException(why)));
                 }
             };
-            Optional<Peer> from = Optional.ofNullable(far.owner.peer(client.id));
+            Optional<Peer> from = Optional.ofNullable(server.peer(client.id));
             from.flatMap(known -> known.batches(type, id))
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
                             .map(known -> {
-                                agreed = negotiate(client, far.owner);
+                                agreed = negotiate(client, server);
                                 return known.acceptBatches(type, id, dial, agreed);
                             }))
                     .ifPresentOrElse(
@@ -537,6 +573,7 @@ final class Network {
         void serve(Socket far, Peer reader) {
             far.ignoreFin();
             far.send(() -> {
+                peer.setIncarnation(null);
                 granted = true;
                 near().pause();
                 turn.thenRun(this::accept);

@@ -42,6 +42,8 @@ class SimulationTest {
                             "groups_unsupported",
                             "backpressure",
                             "batches",
+                            "repeated request",
+                            "request for a previous process",
                             "quiet",
                             "crc32c-optional",
                             "compressed on msgapp",

@@ -5,6 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotClient;
@@ -24,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /** What the client and server modules do for the snapshots to one peer, with the faults of the network and of proxies. */
 final class SnapshotRequests implements SnapshotClient {
@@ -64,6 +66,7 @@ final class SnapshotRequests implements SnapshotClient {
         private boolean isOver;
         private boolean isDamaged;
         private boolean isResponded;
+        private final RequestHistory.RequestId id = client.nextRequest();
 
         Exchange(UploadRequest request, Outcome outcome) {
             this.outcome = outcome;
@@ -119,28 +122,35 @@ final class SnapshotRequests implements SnapshotClient {
         }
 
         private void serve(Socket far, UploadRequest request) {
-            Uploads uploads = far.owner.uploads;
-            Peer sender = far.owner.peer(client.id);
+            network.pass(
+                    far,
+                    new ReplayingProxy.Exchange(
+                            id,
+                            null,
+                            (member, send) -> handle(member, request, send),
+                            cause -> end(() -> outcome.failed(cause))));
+        }
+
+        private void handle(Member member, UploadRequest request, Consumer<Runnable> send) {
+            Uploads uploads = member.uploads;
+            Peer sender = member.peer(client.id);
             if (uploads == null) {
-                far.send(() -> end(() -> outcome.unsupported(new PeerUnreachableException("404"))));
+                send.accept(() -> end(() -> outcome.unsupported(new PeerUnreachableException("404"))));
             } else if (sender == null) {
-                respond(far, new Refused(Refusal.SENDER_NOT_FOUND, "not a peer"));
+                respond(send, new Refused(Refusal.SENDER_NOT_FOUND, "not a peer"));
             } else {
-                far.owner.heldRequests++;
+                member.heldRequests++;
                 uploads.handle(sender, request, response -> {
-                    far.owner.heldRequests--;
-                    respond(far, response);
+                    member.heldRequests--;
+                    respond(send, response);
                 });
             }
         }
 
-        private void respond(Socket far, UploadResponse response) {
+        private void respond(Consumer<Runnable> send, UploadResponse response) {
             world.require(!isResponded, () -> "a second response to one request: " + response);
             isResponded = true;
-            if (!far.isOpen()) {
-                return;
-            }
-            far.send(() -> end(() -> {
+            send.accept(() -> end(() -> {
                 if (response instanceof Refused refused) {
                     Refusal refusal = refused.refusal();
                     world.require(

@@ -145,26 +145,25 @@ final class ClusterGuard {
     }
 
     /**
-     * Finds the peer that asks for a stream. Refuses a sender that is not a peer, that has another member's
-     * certificate, or that wants to reach another member.
+     * Finds the sender of a stream request. Rejects one that is not a peer and does not become a remote, that has
+     * another member's certificate, or that wants to reach another member.
      *
      * @param from the sender's own ID, from the place where its dialect puts it
      */
-    Peer streamSender(@Nullable String from, HttpServletRequest request) throws RefusedException {
+    Peer streamSender(@Nullable String from, Dialect dialect, HttpServletRequest request) throws RefusedException {
         MemberId id = parse(from)
                 .orElseThrow(() ->
                         new RefusedException(Refusal.INVALID_FROM, "its ID " + quoted(from) + " is not a member ID"));
         if (removed.test(id)) {
             throw new RefusedException(Refusal.REMOVED_MEMBER, "member " + id + " has been removed");
         }
-        Optional<Peer> peer = registry.find(id);
-        if (peer.isEmpty()) {
-            introduce(id, request);
-            throw unknown(id);
+        if (config.memberId().toString().equals(request.getHeader(Protocol.RAFT_TO))) {
+            introduce(id, Optional.of(dialect), request);
         }
-        checkCertificate(id, peer.get().urls().urls(), request);
+        Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
+        checkCertificate(id, peer.urls().urls(), request);
         checkAddressee(request);
-        return peer.get();
+        return peer;
     }
 
     private void checkAddressee(HttpServletRequest request) throws RefusedException {
@@ -194,6 +193,27 @@ final class ClusterGuard {
         if (peer.isPresent()) {
             checkCertificate(peer.get().id(), peer.get().urls().urls(), request);
         }
+    }
+
+    /**
+     * Returns the member that a request claims to come from, if it names this cluster and its certificate does not
+     * contradict the claim. The member may be unknown or removed.
+     */
+    Optional<MemberId> authenticate(HttpServletRequest request) {
+        ConnectionMetaData connection = Exchanges.metaData(request);
+        if (!Refusal.isFromMember(config.clusterId(), request::getHeader)
+                || trust.refusal(connection).isPresent()) {
+            return Optional.empty();
+        }
+        return parse(request.getHeader(Protocol.SERVER_FROM))
+                .filter(id -> registry.find(id)
+                        .flatMap(peer -> mismatch(id, peer.urls().urls(), ClientTrust.chainOf(connection)))
+                        .isEmpty());
+    }
+
+    /** Marks a response as that of a member of this cluster. */
+    void addClusterId(HttpServletResponse response) {
+        response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
     }
 
     /** Refuses a sender whose certificate is not that of the member for which it speaks. */
@@ -242,11 +262,8 @@ final class ClusterGuard {
     /**
      * Refuses a stream of another dialect than the one that is configured for the peer. If the sender could choose,
      * anybody who knows a member's ID could fetch the messages to that member with one GET.
-     *
-     * @param direction of the stream, as this member sees it
      */
-    static void checkDialect(Peer peer, Direction direction) throws RefusedException {
-        Dialect needed = direction == Direction.INBOUND ? Dialect.PUSH : Dialect.ETCD;
+    static void checkDialect(Peer peer, Dialect needed) throws RefusedException {
         if (peer.dialect() != needed) {
             throw new RefusedException(
                     Refusal.DIALECT_MISMATCH,
@@ -324,7 +341,7 @@ final class ClusterGuard {
             response.setHeader("Allow", "POST");
             throw new RefusedException(Refusal.METHOD_NOT_ALLOWED, "expected POST");
         }
-        response.setHeader(Protocol.CLUSTER_ID, config.clusterId().toString());
+        addClusterId(response);
         checkCluster(request);
         Optional<Peer> sender = postSender(request);
         if (sender.isPresent()) {
@@ -351,10 +368,7 @@ final class ClusterGuard {
 
     private Peer known(MemberId id, HttpServletRequest request) throws RefusedException {
         checkNotRemoved(id);
-        if (registry.find(id).isEmpty()) {
-            // WIRE: a member that has just joined may post before this member has learnt of it.
-            introduce(id, request);
-        }
+        introduce(id, Optional.empty(), request);
         Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
         checkCertificate(id, peer.urls().urls(), request);
         StreamOrigin origin = origin(request);
@@ -418,18 +432,43 @@ final class ClusterGuard {
         return sender;
     }
 
-    private void introduce(MemberId id, HttpServletRequest request) throws RefusedException {
+    /**
+     * Offers a sender that is not a peer to the registry as a remote. This member may have missed its addition.
+     *
+     * @param shown the dialect that the request shows; empty for a post
+     */
+    private void introduce(MemberId id, Optional<Dialect> shown, HttpServletRequest request) throws RefusedException {
+        Optional<Peer> present = registry.find(id);
+        if (present.isPresent() && !present.get().isRemote()) {
+            return;
+        }
+        List<URI> urls = advertisedUrls(id, request);
+        if (urls.isEmpty()) {
+            return;
+        }
+        checkCertificate(id, urls, request);
+        Dialect guessed = request.getHeader(Protocol.INSTANCE) == null ? Dialect.ETCD : config.peerDialect();
+        Dialect dialect = config.checksums() == Checksums.ON ? Dialect.PUSH : shown.orElse(guessed);
+        if (!registry.introduced(id, urls, dialect)) {
+            throw new RefusedException(Refusal.SENDER_NOT_FOUND, "remote " + id + " has advertised other URLs before");
+        }
+    }
+
+    /** Returns the sender's usable URLs. With TLS, nothing may be sent to it before its certificate is verified. */
+    private List<URI> advertisedUrls(MemberId id, HttpServletRequest request) {
         String header = request.getHeader(Protocol.PEER_URLS);
         if (header == null || header.isEmpty()) {
-            return;
+            return List.of();
         }
         try {
             List<URI> urls = PeerUrls.check(
                     Arrays.stream(header.split(",")).map(URI::create).toList());
-            checkCertificate(id, urls, request);
-            registry.introduced(id, urls);
+            return PeerUrls.withoutWildcards(urls).stream()
+                    .filter(url -> !config.hasTls() || url.getScheme().equals("https"))
+                    .toList();
         } catch (IllegalArgumentException e) {
-            LOG.debug("member {} introduces itself with invalid URLs {}", id, quoted(PeerUrls.redact(header)));
+            LOG.debug("member {} advertises invalid URLs {}", id, quoted(PeerUrls.redact(header)));
+            return List.of();
         }
     }
 

@@ -67,6 +67,7 @@ final class Exchanges {
 
     /** The same for bytes. */
     static void respond(AsyncContext exchange, ByteBuffer body, Runnable then) {
+        RecordedResponse.record(exchange, body);
         write(exchange, true, body, then);
     }
 
@@ -136,6 +137,7 @@ final class Exchanges {
     /** Breaks a request off, and ends it. Any thread. */
     static void abort(AsyncContext exchange) {
         try {
+            RecordedResponse.recordNone(exchange);
             cutter(exchange).run();
         } catch (IllegalStateException e) {
             LOG.debug("Jetty has completed the request itself, because of its connection", e);
@@ -147,6 +149,7 @@ final class Exchanges {
     /** Ends a request. Any thread. */
     static void complete(AsyncContext exchange) {
         try {
+            RecordedResponse.record(exchange, BufferUtil.EMPTY_BUFFER);
             exchange.complete();
         } catch (IllegalStateException e) {
             LOG.debug("Jetty has completed the request itself, because of its connection", e);

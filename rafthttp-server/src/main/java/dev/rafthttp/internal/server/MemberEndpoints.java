@@ -67,7 +67,7 @@ final class MemberEndpoints {
         Stream<Member> peers = registry.all().stream()
                 .filter(peer -> !peer.isRemote())
                 .map(peer -> new Member(peer.id(), peer.urls().urls()));
-        return Stream.concat(Stream.of(new Member(config.memberId(), config.peerUrls())), peers)
+        return Stream.concat(Stream.of(new Member(config.memberId(), registry.advertisedUrls())), peers)
                 .sorted(Comparator.comparing(member -> member.id.value(), Long::compareUnsigned))
                 .map(MemberEndpoints::json)
                 .collect(Collectors.joining(",", "[", "]\n"));

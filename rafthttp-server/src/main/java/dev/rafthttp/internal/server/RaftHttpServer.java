@@ -180,6 +180,11 @@ public final class RaftHttpServer implements AutoCloseable {
         return urls;
     }
 
+    /** Returns the URLs that {@link #bind} has bound. */
+    public synchronized List<URI> boundUrls() {
+        return bound;
+    }
+
     /** How many connections were closed because of {@link TransportConfig#access}, by reason. */
     public SortedMap<String, Long> refusedConnections() {
         return connectors.refused();

@@ -7,6 +7,7 @@ import dev.rafthttp.internal.util.Scheduler;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.ConnectionMetaData;
@@ -30,29 +31,34 @@ final class RefusedBody {
 
     /** Refuses a post whose body has no reader yet, and then reads the body. */
     void refusePost(HttpServletRequest request, RefusedException refused) {
+        discard(request, (exchange, then) -> guard.refuse(exchange, refused, then));
+    }
+
+    /** Responds to a post whose body has no reader yet, and then discards the body. */
+    void discard(HttpServletRequest request, BiConsumer<AsyncContext, Runnable> responder) {
         Content.Source body = Exchanges.body(request);
-        refuse(request, refused, rest -> new ContentReader(body, environment.executor(), rest).start());
+        respond(request, responder, rest -> new ContentReader(body, environment.executor(), rest).start());
     }
 
     /** As {@link #refusePost}, but reads with pauses: a stream never ends in time, however fast it is read. */
     void refuseStream(HttpServletRequest request, RefusedException refused) {
         Content.Source body = Exchanges.body(request);
-        refuse(
+        respond(
                 request,
-                refused,
+                (exchange, then) -> guard.refuse(exchange, refused, then),
                 rest -> rest.readSlowly(body, environment.executor(), environment.scheduler()::schedule));
     }
 
-    private void refuse(HttpServletRequest request, RefusedException refused, Consumer<LingeringClose> read) {
+    private void respond(
+            HttpServletRequest request, BiConsumer<AsyncContext, Runnable> responder, Consumer<LingeringClose> read) {
         AsyncContext exchange = Exchanges.open(request);
         if (request.getHeader("Expect") != null) {
             // Its sender waits for 100 Continue, and sends no body.
-            guard.refuse(exchange, refused);
+            responder.accept(exchange, () -> Exchanges.complete(exchange));
             return;
         }
-        guard.refuse(
+        responder.accept(
                 exchange,
-                refused,
                 () -> read.accept(linger(exchange, environment.scheduler(), () -> Exchanges.complete(exchange))));
     }
 

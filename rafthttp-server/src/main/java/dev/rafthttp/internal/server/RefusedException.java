@@ -127,6 +127,10 @@ final class RefusedException extends Exception {
         } else {
             // Only a stream needs it, and the refusal is passed on as it came.
             response.setHeader(Protocol.ACCEL_BUFFERING, null);
+            if (passedOn.header(Protocol.CLUSTER_ID) == null && !response.containsHeader(Protocol.SERVER_VERSION)) {
+                // A post, whose sender must not mistake a proxy's response for the member's.
+                response.setHeader(Protocol.CLUSTER_ID, null);
+            }
             passedOn.headers().forEach((name, values) -> {
                 if (!name.equalsIgnoreCase(Protocol.SERVER_VERSION)) {
                     response.setHeader(name, values.get(0));

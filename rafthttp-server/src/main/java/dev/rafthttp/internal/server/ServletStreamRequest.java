@@ -112,7 +112,7 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             log("peer {} at {} opened its {} stream{}");
             response().setContentType(Protocol.OCTETS);
-            announce(extensions);
+            announce(peer, extensions, response());
             Proxies.omitContinueForHaproxy(core, Exchanges.response(exchange));
             if (Proxies.hasPassedOne(core.getHeaders())) {
                 response().setHeader(Protocol.PROXIED, "true");
@@ -131,7 +131,7 @@ final class ServletStreamRequest implements StreamRequest {
         try {
             Extensions extensions = extensions();
             BatchReceiver stream = peer.acceptBatches(type, id, DialNumber.of(core.getHeaders()::get), extensions);
-            announce(extensions);
+            announce(peer, extensions, response());
             log("peer {} at {} opened its {} stream as a series of posts{}");
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
@@ -152,9 +152,10 @@ final class ServletStreamRequest implements StreamRequest {
                 token -> request.getHeaders().contains(Protocol.EXTENSIONS, token));
     }
 
-    private void announce(Extensions extensions) {
-        extensions.header().ifPresent(tokens -> response().setHeader(Protocol.EXTENSIONS, tokens));
-        peer.ownLimits().writeTo(response()::setHeader, extensions);
+    /** Adds the negotiated extensions and this member's limits to the response that opens a stream. */
+    static void announce(Peer peer, Extensions extensions, HttpServletResponse response) {
+        extensions.header().ifPresent(tokens -> response.setHeader(Protocol.EXTENSIONS, tokens));
+        peer.ownLimits().writeTo(response::setHeader, extensions);
     }
 
     /** The response's body carries this member's messages. */

@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.internal.codec.MemoryBudget;
@@ -43,7 +44,11 @@ final class StreamServlet extends HttpServlet {
 
     /** What a request asks for: which stream, and the ID of the sender, which each dialect puts in another place. */
     private record StreamSpec(
-            StreamType type, Direction direction, @Nullable String from) {}
+            StreamType type, Direction direction, @Nullable String from) {
+        Dialect dialect() {
+            return direction == Direction.INBOUND ? Dialect.PUSH : Dialect.ETCD;
+        }
+    }
 
     StreamServlet(PeerEnvironment environment, ClusterGuard guard) {
         this.environment = environment;
@@ -62,9 +67,9 @@ final class StreamServlet extends HttpServlet {
             checkMethod(request.getMethod(), path, response);
             ServerVersion version = guard.checkCluster(request);
             StreamSpec spec = request.getMethod().equals("POST") ? push(path, request) : pull(path);
-            Peer peer = guard.streamSender(spec.from, request);
+            Peer peer = guard.streamSender(spec.from, spec.dialect(), request);
             guard.checkConnectionLimit(peer, request);
-            ClusterGuard.checkDialect(peer, spec.direction);
+            ClusterGuard.checkDialect(peer, spec.dialect());
             ClusterGuard.checkNotEncoded(request);
             if (path.equals(Protocol.ECHO_PATH)) {
                 AsyncContext exchange = Exchanges.open(request);
@@ -77,7 +82,7 @@ final class StreamServlet extends HttpServlet {
                 ClusterGuard.checkReceiving(peer);
             }
             BatchPost.Headers batch = path.startsWith(Protocol.BATCH_PATH) ? BatchPost.Headers.of(request) : null;
-            if (batch != null && continues(peer, spec.type, batch, request)) {
+            if (batch != null && continues(peer, spec.type, batch, request, response)) {
                 return;
             }
             guard.checkNotDuplicate(peer, spec.type, spec.direction, request);
@@ -102,10 +107,18 @@ final class StreamServlet extends HttpServlet {
     }
 
     /** Gives a batch to its stream. Returns false if it is the first of a new one. */
-    private boolean continues(Peer peer, StreamType type, BatchPost.Headers batch, HttpServletRequest request)
+    private boolean continues(
+            Peer peer,
+            StreamType type,
+            BatchPost.Headers batch,
+            HttpServletRequest request,
+            HttpServletResponse response)
             throws RefusedException {
         Optional<BatchReceiver> stream = peer.batches(type, batch.id());
         if (stream.isPresent()) {
+            if (batch.position() == Batch.Position.FIRST) {
+                ServletStreamRequest.announce(peer, stream.get().extensions(), response);
+            }
             MemoryBudget budget = environment.received().shareOf(Optional.of(peer.id()));
             BatchPost.read(environment, guard, request, batch, stream.get(), budget.open());
         } else if (batch.position() != Batch.Position.FIRST) {

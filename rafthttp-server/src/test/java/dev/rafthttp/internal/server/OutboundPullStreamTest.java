@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.testkit.Stubs;
 import jakarta.servlet.AsyncContext;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -18,7 +19,11 @@ class OutboundPullStreamTest {
     private Runnable atTheCut = () -> {};
     private Runnable inTheWrite = () -> {};
     private final OutboundPullStream stream = new OutboundPullStream(
-            Stubs.of(AsyncContext.class, (method, given) -> events.add(method)),
+            Stubs.of(
+                    AsyncContext.class,
+                    (method, given) -> method.equals("getRequest")
+                            ? Stubs.of(HttpServletRequest.class, (getter, name) -> null)
+                            : events.add(method)),
             Stubs.of(Response.class, (method, given) -> {
                 inTheWrite.run();
                 return null;

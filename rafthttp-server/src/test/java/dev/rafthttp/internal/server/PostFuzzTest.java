@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.eclipse.jetty.ee11.servlet.ServletChannel;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
@@ -137,7 +138,7 @@ public class PostFuzzTest {
         private void checkHeadersOfStream() {
             HttpServletRequest request = Stubs.of(HttpServletRequest.class, this::responseOfRequest);
             try {
-                assertThat(GUARD.streamSender(headers.get("X-Server-From"), request))
+                assertThat(GUARD.streamSender(headers.get("X-Server-From"), Dialect.PUSH, request))
                         .isSameAs(KNOWN);
             } catch (RefusedException refused) {
                 assertThat(refused.body()).doesNotContain("\n");
@@ -240,7 +241,8 @@ public class PostFuzzTest {
         return Stubs.of(PeerRegistry.class, (method, given) -> switch (method) {
             case "find" -> Optional.of(KNOWN).filter(peer -> peer.id().equals(given[0]));
             case "isRunning" -> true;
-            case "introduced" -> null;
+            case "introduced" -> true; case "receiveEpoch" -> 0;
+            case "instance" -> new UUID(0, 0);
             default -> throw new AssertionError(method);
         });
     }

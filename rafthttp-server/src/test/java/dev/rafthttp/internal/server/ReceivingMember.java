@@ -220,15 +220,21 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     @Override
-    public void introduced(MemberId id, List<URI> urls) {
-        introduced.put(id, urls.stream().map(URI::toString).collect(Collectors.joining(",")));
-        if (joining) {
-            addPeer(id);
-        }
+    public List<URI> advertisedUrls() {
+        return environment.config().peerUrls();
     }
 
     @Override
-    public boolean isRunning() {
+    public int receiveEpoch() { return 0; }
+
+@Override
+public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
+        introduced.put(id, urls.stream().map(URI::toString).collect(Collectors.joining(",")));
+        if (joining) {
+            addPeer(id); } return true; }
+
+@Override
+public boolean isRunning() {
         failIfAsked();
         return running;
     }

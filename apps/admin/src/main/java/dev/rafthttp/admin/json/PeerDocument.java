@@ -17,12 +17,14 @@ import java.util.Optional;
  * The status of a peer, as part of every status document that lists peers. The lanes have the form of the transport's
  * status.
  *
+ * @param remote true for a member that has not been added as a peer; otherwise absent
  * @param name the name that the options give the peer, if they do
  */
 public record PeerDocument(
         MemberId id,
         List<URI> urls,
         Dialect dialect,
+        Optional<Boolean> remote,
         Optional<Instant> activeSince,
         long received,
         long impersonated,
@@ -38,6 +40,7 @@ public record PeerDocument(
                 peer.id(),
                 peer.urls(),
                 peer.dialect(),
+                Optional.of(true).filter(any -> peer.remote()),
                 peer.activeSince(),
                 peer.received(),
                 peer.impersonated(),

@@ -8,6 +8,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.ClusterIdentity;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.admin.config.TransportSettings;
@@ -104,6 +105,16 @@ public final class SidecarArguments {
         Dialect dialect = Dialect.PUSH;
 
         @Option(
+                names = "--accept-remotes",
+                arity = "0..1",
+                defaultValue = "true",
+                fallbackValue = "true",
+                description =
+                        "Exchange messages with members of the cluster that are not peers yet, so that this member"
+                                + " catches up after it has missed their addition.")
+        boolean acceptsRemotes;
+
+        @Option(
                 names = SERVER_VERSION,
                 paramLabel = "VERSION",
                 defaultValue = "3.6.0",
@@ -170,10 +181,11 @@ public final class SidecarArguments {
         ApiSettings api = node.settings();
         listeners.add(ApiOptions.LISTEN_NODE, api.listen());
         cluster.self().listen().forEach(url -> listeners.add(listenOption(), url));
+        RemotePolicy remotes = member.acceptsRemotes ? RemotePolicy.ALLOW : RemotePolicy.DENY;
         MemberId self = cluster.self().id();
         return new SidecarOptions(
                 cluster,
-                transportSettings(cluster),
+                transportSettings(cluster).with(builder -> builder.remotes(remotes)),
                 api,
                 callback(listeners),
                 directories.storage(Directories.usual(self, "state"), state -> Directories.usual(self, "snapshots")),

@@ -85,7 +85,11 @@ public final class Outgoing {
     /** Why a message may not be sent; null if it may. */
     public @Nullable DropReason check(RoutedMessage routed) {
         @Nullable DropReason reason = Messages.validate(routed.message(), routed.group(), member, peers::isRemoved);
-        return reason == null && !peers.isPeer(routed.to()) ? DropReason.UNKNOWN_PEER : reason;
+        return reason == null && !isKnown(routed.to()) ? DropReason.UNKNOWN_PEER : reason;
+    }
+
+    private boolean isKnown(long id) {
+        return peers.isPeer(id) || (id != 0 && streams.isRemote(new MemberId(id)));
     }
 
     /** What is wrong with a message that {@link #check} has refused, for the author of the node. */

@@ -169,6 +169,8 @@ public final class Peers {
                 forget(peer.id());
             }
         }
+        // A removed member may be a remote.
+        allRemoved.forEach(transport::removePeer);
         removed.retainAll(allRemoved);
         others.forEach(this::set);
     }
@@ -207,7 +209,9 @@ public final class Peers {
         NodePeer before = peers.put(id.value(), peer);
         if (before == null || before.dialect() != peer.dialect()) {
             // The dialect, and with it the side that dials, cannot change after a peer has been added.
-            transport.removePeer(id);
+            if (before != null) {
+                transport.removePeer(id);
+            }
             transport.addPeer(id, peer.urls(), peer.dialect());
         } else if (!before.urls().equals(peer.urls())) {
             transport.updatePeer(id, peer.urls());

@@ -1,0 +1,96 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.MemberId;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Detects requests that a proxy has retried or replayed, and remembers the responses to recent ones. It belongs to the
+ * transport, so it outlives streams and peers. Thread-safe.
+ *
+ * @param <R> a response
+ */
+public final class RequestHistory<R> {
+    /** Sequence numbers tracked per sender process, in 8 KiB. An older request counts as a repeat. */
+    static final int WINDOW = 1 << 16;
+
+    /** Far more processes than a cluster has. The least recently active one is forgotten. */
+    static final int MAX_SENDERS = 512;
+
+    /** Proxies retry within moments. A later repeat is still detected, but its response is no longer known. */
+    static final int MAX_RESPONSES = 4096;
+
+    /**
+     * Identifies a request.
+     *
+     * @param instance the sender's process
+     * @param sequence not negative, and higher for each request of that process
+     */
+    public record RequestId(MemberId member, String instance, long sequence) {}
+
+    private record Sender(MemberId member, String instance) {}
+
+    private final CompletionStage<R> unknown;
+    private final Map<Sender, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<RequestId, CompletionStage<R>> responses = new LinkedHashMap<>();
+
+    /** @param unknown stands for a response that has been forgotten */
+    public RequestHistory(R unknown) {
+        this.unknown = CompletableFuture.completedStage(unknown);
+    }
+
+    /**
+     * Records a request and its future response, unless the request is a repeat.
+     *
+     * @return the response to the original request; empty if this is the original
+     */
+    public synchronized Optional<CompletionStage<R>> putIfAbsent(RequestId id, CompletionStage<R> response) {
+        Window window = windows.computeIfAbsent(new Sender(id.member(), id.instance()), any -> new Window());
+        evictEldest(windows, MAX_SENDERS);
+        if (!window.add(id.sequence())) {
+            return Optional.of(responses.getOrDefault(id, unknown));
+        }
+        responses.put(id, response);
+        evictEldest(responses, MAX_RESPONSES);
+        return Optional.empty();
+    }
+
+    private static void evictEldest(Map<?, ?> map, int maxSize) {
+        if (map.size() > maxSize) {
+            map.remove(map.keySet().iterator().next());
+        }
+    }
+
+    /** A sliding bitmap of sequence numbers, like the anti-replay window of RFC 6479. */
+    private static final class Window {
+        private final BitSet seen = new BitSet();
+        private long highest = -1;
+
+        /** Returns false if the number has been seen, or is below the window. */
+        boolean add(long sequence) {
+            if (sequence > highest) {
+                slideTo(sequence);
+            } else if (highest - sequence >= WINDOW || seen.get(slot(sequence))) {
+                return false;
+            }
+            seen.set(slot(sequence));
+            return true;
+        }
+
+        private void slideTo(long sequence) {
+            int from = slot(highest + 1);
+            int to = from + (int) Math.min(sequence - highest, WINDOW);
+            seen.clear(from, to);
+            seen.clear(0, Math.max(0, to - WINDOW));
+            highest = sequence;
+        }
+
+        private static int slot(long sequence) {
+            return (int) (sequence % WINDOW);
+        }
+    }
+}

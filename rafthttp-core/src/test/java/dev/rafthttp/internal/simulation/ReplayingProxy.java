@@ -1,0 +1,114 @@
+package dev.rafthttp.internal.simulation;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.peer.RequestHistory;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.spi.relay.RefusalResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries finite requests to a member. While faults are enabled, it also delays them, repeats them, and responds with a
+ * gateway error of its own. The receiving side does what the server module's {@code ReplayGuard} does.
+ */
+final class ReplayingProxy {
+    /** Longer than streams, peers and processes last between faults. */
+    private static final long MAX_DELAY = 2 * World.SECONDS;
+
+    private final World world;
+    private final Checker checker;
+    private final Function<MemberId, Member> members;
+
+    /**
+     * One request. Responses are tasks that run at its sender.
+     *
+     * @param expectedInstance the only process that may accept it; null for any
+     * @param handler handles it at a member, and supplies the response
+     * @param inDoubt handles an error response that does not tell whether the request was accepted
+     */
+    record Exchange(
+            RequestHistory.RequestId id,
+            @Nullable String expectedInstance,
+            BiConsumer<Member, Consumer<Runnable>> handler,
+            Consumer<RaftTransportException> inDoubt) {}
+
+    ReplayingProxy(World world, Checker checker, Function<MemberId, Member> members) {
+        this.world = world;
+        this.checker = checker;
+        this.members = members;
+    }
+
+    /** Passes a request to a member, and at most one response back. */
+    void pass(Exchange exchange, Member server, boolean hasFaults, Consumer<Runnable> respond) {
+        if (!hasFaults || !world.chance(8)) {
+            serve(exchange, server, respond);
+            return;
+        }
+        switch (world.random.nextInt(4)) {
+            case 0 -> {
+                serve(exchange, server, respond);
+                serveLater(exchange, server);
+            }
+            case 1 -> {
+                serve(exchange, server, lost -> {});
+                serve(exchange, server, respond);
+            }
+            case 2 -> {
+                serve(exchange, server, lost -> {});
+                respond.accept(error(exchange, 504, Map.of(), "Gateway Timeout"));
+            }
+            default -> {
+                respond.accept(error(exchange, 504, Map.of(), "Gateway Timeout"));
+                serveLater(exchange, server);
+            }
+        }
+    }
+
+    private void serveLater(Exchange exchange, Member first) {
+        world.after(world.random.nextLong(world.chance(2) ? 20 * World.MILLIS : MAX_DELAY), () -> {
+            // The guarantee spans a restart only for requests that name the process.
+            Member server = exchange.expectedInstance == null ? first : members.apply(first.id);
+            server.host.execute(() -> {
+                if (server.isRunning()) {
+                    serve(exchange, server, lost -> {});
+                }
+            });
+        });
+    }
+
+    private void serve(Exchange exchange, Member server, Consumer<Runnable> respond) {
+        Runnable unknown = error(
+                exchange,
+                Refusal.OUTCOME_UNKNOWN.status(),
+                Map.of(Protocol.CLUSTER_ID, List.of("1")),
+                Refusal.OUTCOME_UNKNOWN.words());
+        if (exchange.expectedInstance != null && !exchange.expectedInstance.equals(server.instance)) {
+            checker.saw("request for a previous process");
+            respond.accept(unknown);
+            return;
+        }
+        CompletableFuture<Optional<Runnable>> response = new CompletableFuture<>();
+        Optional<CompletionStage<Optional<Runnable>>> original = server.history.putIfAbsent(exchange.id, response);
+        original.orElse(response).thenAccept(known -> respond.accept(known.orElse(unknown)));
+        if (original.isPresent()) {
+            checker.saw("repeated request");
+        } else {
+            exchange.handler.accept(server, result -> response.complete(Optional.of(result)));
+        }
+    }
+
+    private static Runnable error(Exchange exchange, int status, Map<String, List<String>> headers, String body) {
+        return () ->
+                exchange.inDoubt.accept(new PeerUnreachableException(body, new RefusalResponse(status, headers, body)));
+    }
+}

@@ -1,0 +1,106 @@
+package dev.rafthttp.internal.server;
+
+import java.util.function.Supplier;
+
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.RequestHistory;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServlet;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+
+/**
+ * Passes each numbered request to its servlet at most once. A repeat gets the response to the original, as soon as that
+ * exists. The check precedes everything but authentication, so a rejection is as final as a success. Any thread.
+ */
+final class ReplayGuard extends HttpServlet {
+    private static final Pattern SEQUENCE = Pattern.compile("\\d{1,18}");
+    private static final Pattern INSTANCE = Pattern.compile("[A-Za-z0-9-]{1,64}");
+
+    private final transient HttpServlet servlet;
+    private final transient ClusterGuard guard;
+    private final transient RefusedBody bodies;
+    private final transient RequestHistory<Optional<RecordedResponse>> history;
+    private final transient Supplier<String> incarnation;
+
+    /**
+     * @param history shared by all servlets of a member
+     * @param incarnation supplies the current {@link Protocol#INCARNATION}
+     */
+    ReplayGuard(
+            HttpServlet servlet,
+            PeerEnvironment environment,
+            ClusterGuard guard,
+            RequestHistory<Optional<RecordedResponse>> history,
+            Supplier<String> incarnation) {
+        this.servlet = servlet;
+        this.guard = guard;
+        this.bodies = new RefusedBody(environment, guard);
+        this.history = history;
+        this.incarnation = incarnation;
+    }
+
+    @Override
+    protected void service(HttpServletRequest request, HttpServletResponse response)
+            throws ServletException, IOException {
+        Optional<RequestHistory.RequestId> id = idOf(request);
+        if (id.isEmpty()) {
+            servlet.service(request, response);
+            return;
+        }
+        String current = incarnation.get(); response.setHeader(Protocol.INCARNATION, current);
+        String expected = request.getHeader(Protocol.INCARNATION);
+        if (expected != null && !expected.equals(current)) {
+            // The previous process may have accepted a copy, and a new Raft node must not receive old messages.
+            reject(request, response, "it was sent to a previous process of this member");
+            return;
+        }
+        CompletableFuture<Optional<RecordedResponse>> recorded = new CompletableFuture<>();
+        Optional<CompletionStage<Optional<RecordedResponse>>> original = history.putIfAbsent(id.get(), recorded);
+        if (original.isPresent()) {
+            Exchanges.open(request);
+            original.get()
+                    .thenAccept(known -> known.ifPresentOrElse(
+                            repeated -> bodies.discard(request, repeated::replay),
+                            () -> reject(request, response, "it repeats an earlier request")));
+            return;
+        }
+        if (isLongLived(request)) {
+            recorded.complete(Optional.empty());
+        } else {
+            RecordedResponse.startRecording(request, recorded);
+        }
+        servlet.service(request, response);
+    }
+
+    /** Returns empty if the request has no sequence number, or if the servlet is going to reject its credentials. */
+    private Optional<RequestHistory.RequestId> idOf(HttpServletRequest request) {
+        String sequence = request.getHeader(Protocol.SEQUENCE);
+        String instance = request.getHeader(Protocol.INSTANCE);
+        if (sequence == null
+                || instance == null
+                || !SEQUENCE.matcher(sequence).matches()
+                || !INSTANCE.matcher(instance).matches()) {
+            return Optional.empty();
+        }
+        return guard.authenticate(request)
+                .map(member -> new RequestHistory.RequestId(member, instance, Long.parseLong(sequence)));
+    }
+
+    private static boolean isLongLived(HttpServletRequest request) {
+        String path = request.getRequestURI();
+        return path.startsWith(Protocol.STREAM_PATH) && !path.startsWith(Protocol.BATCH_PATH);
+    }
+
+    private void reject(HttpServletRequest request, HttpServletResponse response, String why) {
+        guard.addClusterId(response);
+        bodies.refuseStream(request, new RefusedException(Refusal.OUTCOME_UNKNOWN, why, why));
+    }
+}

@@ -1,0 +1,217 @@
+package dev.rafthttp.resilience;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
+import dev.rafthttp.RemotePolicy;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.testkit.SocketServer;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Member 1 has missed the addition of member 2, which has member 1 as a peer. */
+class RemotesIT {
+    private static final MemberId ONE = new MemberId(1);
+    private static final MemberId TWO = new MemberId(2);
+
+    private final Queue<Envelope> received = new ConcurrentLinkedQueue<>();
+    private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
+    private final List<RaftTransport> transports = new ArrayList<>();
+    private final TestCa ca = new TestCa("ca");
+
+    @TempDir
+    private Path directory;
+
+    @AfterEach
+    void close() {
+        transports.forEach(RaftTransport::close);
+    }
+
+    private static JettyRaftTransport.Builder member(MemberId id) {
+        return JettyRaftTransport.builder(id, new ClusterId(0xcafe))
+                .groups(true)
+                .listen("127.0.0.1", 0);
+    }
+
+    private JettyRaftTransport start(JettyRaftTransport.Builder builder) {
+        JettyRaftTransport transport = builder.build(new RaftCallback() {
+            @Override
+            public CompletionStage<Void> process(Envelope envelope) {
+                received.add(envelope);
+                return TAKEN;
+            }
+
+            @Override
+            public boolean isIdRemoved(MemberId id) {
+                return removed.contains(id);
+            }
+        });
+        transports.add(transport);
+        transport.start();
+        return transport;
+    }
+
+    private JettyRaftTransport startLeader(JettyRaftTransport.Builder builder, JettyRaftTransport follower) {
+        return start(builder.peer(ONE, follower.urls().get(0).toString()));
+    }
+
+    private static Envelope heartbeat(MemberId from, MemberId to, long group) {
+        return new Envelope(to, group, TestMember.message(MessageType.MsgHeartbeat, from.value(), to.value(), 1));
+    }
+
+    private boolean hasReceived(MemberId from, long group) {
+        return received.stream().anyMatch(each -> each.peer().equals(from) && each.group() == group);
+    }
+
+    /** The leader repeats its heartbeat, as Raft does. The follower's single response must arrive. */
+    private void assertExchange(RaftTransport leader, RaftTransport follower, long group) {
+        await().until(() -> {
+            leader.send(heartbeat(TWO, ONE, group));
+            return hasReceived(TWO, group);
+        });
+        follower.send(heartbeat(ONE, TWO, group));
+        await().until(() -> hasReceived(ONE, group));
+    }
+
+    private void assertRejected(RaftTransport leader, RaftTransport follower) {
+        await().until(() -> {
+            leader.send(heartbeat(TWO, ONE, Envelope.NO_GROUP));
+            return leader.status()
+                    .peers()
+                    .get(0)
+                    .lanes()
+                    .get(Lane.PIPELINE)
+                    .lastFailure()
+                    .isPresent();
+        });
+        assertThat(received).isEmpty();
+        assertThat(follower.status().peers()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PUSH, 0", "PUSH, 7", "ETCD, 0"})
+    void shouldExchangeMessagesWithUnknownMemberByDefault(Dialect dialect, long group) {
+        JettyRaftTransport follower = start(member(ONE).peerDialect(dialect));
+        JettyRaftTransport leader = startLeader(member(TWO).peerDialect(dialect), follower);
+
+        assertExchange(leader, follower, group);
+
+        follower.addPeer(TWO, leader.urls());
+        received.clear();
+        assertExchange(leader, follower, group);
+        assertThat(follower.status().peers()).singleElement().matches(peer -> !peer.remote());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 7})
+    void shouldExchangeMessagesWithUnknownMemberOverMutualTls(long group) throws IOException {
+        JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
+
+        assertExchange(
+                startLeader(member(TWO).tls(ca.mutual(directory, "two", "127.0.0.1")), follower), follower, group);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"localhost, https://127.0.0.1:1", "127.0.0.1, http://127.0.0.1:1"})
+    void shouldRejectMemberWhenTlsCannotVerifyItsUrl(String certifiedHost, URI advertised) throws IOException {
+        JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
+        PeerTls tls = ca.mutual(directory, "two", certifiedHost);
+
+        assertRejected(startLeader(member(TWO).tls(tls).peerUrls(List.of(advertised)), follower), follower);
+    }
+
+    @Test
+    void shouldRejectClientWithoutCertificate() throws IOException {
+        JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
+        JettyRaftTransport.Builder anonymous = member(TWO)
+                .dialTls(PeerTls.trusting(directory.resolve("one-ca.pem")))
+                .peerUrls(List.of(URI.create("https://127.0.0.1:1")));
+
+        assertRejected(startLeader(anonymous, follower), follower);
+    }
+
+    @Test
+    void shouldRejectMemberThatRaftHasRemoved() {
+        removed.add(TWO);
+        JettyRaftTransport follower = start(member(ONE));
+
+        assertRejected(startLeader(member(TWO), follower), follower);
+    }
+
+    @Test
+    void shouldRejectMemberThatWasRemovedAsPeer() {
+        JettyRaftTransport follower = start(member(ONE).peer(TWO, "http://127.0.0.1:1"));
+        follower.removePeer(TWO);
+
+        assertRejected(startLeader(member(TWO), follower), follower);
+    }
+
+    @Test
+    void shouldRejectMemberOfAnotherCluster() {
+        JettyRaftTransport follower = start(member(ONE));
+        JettyRaftTransport.Builder foreign =
+                JettyRaftTransport.builder(TWO, new ClusterId(0xbeef)).listen("127.0.0.1", 0);
+
+        assertRejected(startLeader(foreign, follower), follower);
+    }
+
+    @Test
+    void shouldRejectMemberWhenRemotesAreDisabled() {
+        JettyRaftTransport follower = start(member(ONE).remotes(RemotePolicy.DENY));
+
+        assertRejected(startLeader(member(TWO), follower), follower);
+    }
+
+    @Test
+    void shouldKeepRemoteWhenAnotherSenderClaimsItsId() throws IOException {
+        JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
+        JettyRaftTransport leader = startLeader(member(TWO).tls(ca.mutual(directory, "two", "127.0.0.1")), follower);
+        assertExchange(leader, follower, Envelope.NO_GROUP);
+        JettyRaftTransport.Builder other = member(TWO).tls(ca.mutual(directory, "other", "localhost")).peerUrls(List.of(URI.create("https://localhost:1")));
+
+        JettyRaftTransport impostor = startLeader(other, follower);
+
+        await().until(() -> impostor.status().peers().get(0).lanes().get(Lane.MESSAGE).lastFailure().isPresent());
+        assertThat(follower.status().peers().get(0).urls()).isEqualTo(leader.urls());
+    }
+
+    @Test
+    void shouldExpireRemoteWithoutEverContactingItsUrl() {
+        try (SocketServer advertised = SocketServer.bind(0)) {
+            advertised.start(socket -> {});
+            JettyRaftTransport follower = start(member(ONE).streamTimeout(Duration.ofMillis(600)));
+            JettyRaftTransport leader = startLeader(member(TWO).peerUrls(List.of(advertised.url())), follower);
+            await().until(() -> !follower.status().peers().isEmpty());
+
+            leader.close();
+
+            await().until(() -> follower.status().peers().isEmpty());
+            assertThat(advertised.connections()).isEmpty();
+        }
+    }
+}
