@@ -107,17 +107,20 @@ final class Membership {
         state = new State(all, changes, former);
     }
 
-    /** A member as it was learned, except for the name and the next hop that the options or the API give it. */
+    /**
+     * Returns a member as it was learned, with the name and the uplink from the options or the API. A learned target stays
+     * until it fails, because the options may describe where the member was before it moved.
+     */
     private RelayMember resumed(RelayMember kept, @Nullable RelayMember given) {
-        // One of several targets may have become a frontend since.
-        return given == null || topology.listens(kept).contains(given.nextHop())
-                ? kept
-                : new RelayMember(
-                        kept.id(),
-                        given.hasName() ? given.name() : kept.name(),
-                        kept.frontends(),
-                        given.nextHop(),
-                        kept.learner());
+        if (given == null) {
+            return kept;
+        }
+        return new RelayMember(
+                kept.id(),
+                given.hasName() ? given.name() : kept.name(),
+                kept.frontends(),
+                topology.isDirect(kept.id()) ? kept.nextHop() : given.nextHop(),
+                kept.learner());
     }
 
     /** Starts the member proxies. */
@@ -186,10 +189,9 @@ final class Membership {
     boolean isFreeAsNextHop(MemberId id, URI url) {
         return !LocalAddresses.reaches(url, api)
                 && all().stream()
-                        .noneMatch(member ->
-                                (!member.id().equals(id) && member.nextHop().equals(url))
-                                        || topology.listens(member).stream()
-                                                .anyMatch(listener -> LocalAddresses.reaches(url, listener)));
+                        .noneMatch(member -> (!member.id().equals(id) && LocalAddresses.reaches(url, member.nextHop()))
+                                || topology.listens(member).stream()
+                                        .anyMatch(listener -> LocalAddresses.reaches(url, listener)));
     }
 
     /** Why a URL cannot be a frontend of a member; empty if it can, or is one. */
@@ -290,6 +292,10 @@ final class Membership {
     }
 
     private void checkDistinct(RelayMember member, RelayMember other) {
+        if (topology.local().isEmpty() && LocalAddresses.reaches(member.nextHop(), other.nextHop())) {
+            throw new IllegalArgumentException("cannot use target " + member.nextHop() + " for member " + member.id()
+                    + ": it is the target of member " + other.id() + " (" + other.name() + ")");
+        }
         for (URI url : topology.listens(other)) {
             if (topology.listens(member).contains(url)) {
                 throw new IllegalArgumentException(

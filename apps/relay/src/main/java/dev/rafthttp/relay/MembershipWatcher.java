@@ -10,8 +10,9 @@ import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.discovery.MemberList;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.TargetVerifier;
+import dev.rafthttp.relay.proxy.TargetVerifier.Verdict;
 import dev.rafthttp.relay.proxy.Topology;
-import dev.rafthttp.relay.threads.RelayThreads;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,8 +25,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +42,9 @@ import org.slf4j.LoggerFactory;
  *   <li>Absence from a list removes nobody. It makes the relay ask that target, and only its 410 does.
  * </ul>
  *
+ * <p>A relay beside a member also asks the other relays for their lists and uplinks while an unknown member connects to
+ * it. Its own member may have missed the addition of the leader, and can catch up only through that leader.
+ *
  * <p>One round follows the other on a thread of its own, which owns the state and blocks. Any thread may read the results.
  */
 final class MembershipWatcher implements AutoCloseable {
@@ -46,6 +52,9 @@ final class MembershipWatcher implements AutoCloseable {
 
     /** etcd logs each question about a removal, so one that it denies is repeated ever less often, up to this many rounds apart. */
     private static final int MAX_BACKOFF_ROUNDS = 64;
+
+    /** The other relays are asked in this many rounds after an unknown sender, enough to also confirm a removal. */
+    private static final int CONSULT_ROUNDS = 5;
 
     private static final String NEW_CLUSTER = " (a new cluster needs a relay with an empty --state-dir)";
 
@@ -55,6 +64,8 @@ final class MembershipWatcher implements AutoCloseable {
     private final Consumer<Set<MemberId>> voters;
     private final SystemScheduler rounds = new SystemScheduler("relay-membership");
     private final MemberListClient client;
+    private final TargetVerifier verifier;
+    private final Supplier<Optional<MemberId>> unknownSenders;
     private final LogLimiter failures = new LogLimiter(System::nanoTime);
 
     /** For how many rounds a target has not listed a member. */
@@ -62,6 +73,14 @@ final class MembershipWatcher implements AutoCloseable {
 
     /** The targets that respond for another cluster, and why that is wrong. */
     private final Map<MemberId, String> foreign = new HashMap<>();
+
+    /** The uplinks that other relays have reported in this round. */
+    private final Map<MemberId, URI> reportedUplinks = new HashMap<>();
+
+    /** The unknown member for whose sake the other relays are asked; null if they are not. */
+    private @Nullable MemberId unknownSender;
+
+    private int consultRounds;
 
     private volatile Map<MemberId, ListedMember> listed = Map.of();
     private volatile List<Unrouted> unrouted = List.of();
@@ -80,20 +99,23 @@ final class MembershipWatcher implements AutoCloseable {
 
     /**
      * @param voters is told who votes, after each round in which a target has responded
-     * @param threads shared, and neither started nor stopped here
+     * @param unknownSenders returns an unknown member that has connected to the uplink since the last call
      */
     MembershipWatcher(
             RelayOptions options,
             DiscoveryOptions discovery,
             Membership membership,
             Consumer<Set<MemberId>> voters,
-            RelayThreads threads) {
+            MemberListClient client,
+            TargetVerifier verifier,
+            Supplier<Optional<MemberId>> unknownSenders) {
         this.topology = options.topology();
         this.discovery = discovery;
         this.membership = membership;
         this.voters = voters;
-        client = new MemberListClient(
-                topology.tls(), topology.forwardProxy(), topology.local().isEmpty(), threads);
+        this.client = client;
+        this.verifier = verifier;
+        this.unknownSenders = unknownSenders;
         options.firstList().ifPresent(list -> listed = merged(List.of(list)));
     }
 
@@ -132,9 +154,11 @@ final class MembershipWatcher implements AutoCloseable {
     /** Asks all targets, and acts on what they say. */
     private void round() {
         Map<RelayMember, MemberList> lists = askTargets();
+        List<MemberList> ofUnknownRelays = isConsultationDue() ? askOtherRelays(lists) : List.of();
         if (!lists.isEmpty()) {
             removeConfirmed(lists);
-            Map<MemberId, ListedMember> all = merged(lists.values());
+            Map<MemberId, ListedMember> all = merged(Stream.concat(lists.values().stream(), ofUnknownRelays.stream())
+                    .toList());
             // After a restore from a backup a former member is one again, and then in every list.
             all.keySet()
                     .removeIf(id -> membership.former().contains(id)
@@ -156,6 +180,40 @@ final class MembershipWatcher implements AutoCloseable {
         }
     }
 
+    private boolean isConsultationDue() {
+        reportedUplinks.clear();
+        Optional<MemberId> sender = unknownSenders.get();
+        consultRounds = sender.isPresent() ? CONSULT_ROUNDS : Math.max(0, consultRounds - 1);
+        unknownSender = consultRounds == 0 ? null : sender.orElse(unknownSender);
+        return consultRounds > 0;
+    }
+
+    /**
+     * Asks the uplinks that the operator has configured or that known members have, and never the unknown sender.
+     *
+     * @param lists receives the lists of known members
+     * @return the lists from the configured uplinks that belong to no known member
+     */
+    private List<MemberList> askOtherRelays(Map<RelayMember, MemberList> lists) {
+        Map<RelayMember, CompletableFuture<MemberListClient.Reply>> known = new LinkedHashMap<>();
+        membership.all().stream()
+                .filter(member -> !topology.isLocal(member.id()))
+                .forEach(member -> known.put(member, client.askThrough(member.nextHop(), Optional.of(member.id()))));
+        List<CompletableFuture<MemberListClient.Reply>> others = discovery.uplinks().values().stream()
+                .filter(url -> known.keySet().stream()
+                        .noneMatch(member -> member.nextHop().equals(url)))
+                .map(client::askThrough)
+                .toList();
+        known.forEach((member, reply) -> accept(reply.join()).ifPresent(list -> lists.put(member, list)));
+        return others.stream().flatMap(reply -> accept(reply.join()).stream()).toList();
+    }
+
+    private Optional<MemberList> accept(MemberListClient.Reply reply) {
+        Optional<MemberList> list = reply.of(topology.cluster());
+        list.ifPresent(any -> reply.uplinks().forEach(reportedUplinks::putIfAbsent));
+        return list;
+    }
+
     private Map<RelayMember, MemberList> askTargets() {
         Map<RelayMember, CompletableFuture<MemberListClient.Reply>> asked = new LinkedHashMap<>();
         for (RelayMember member : membership.all()) {
@@ -170,6 +228,9 @@ final class MembershipWatcher implements AutoCloseable {
             Optional<MemberList> list = reply.of(topology.cluster());
             if (list.isPresent()) {
                 lists.put(member, list.get());
+                if (verifier.isMisrouted(member)) {
+                    switchTarget(member);
+                }
             } else if (!switchTarget(member)) {
                 String why = "its target " + reply.url() + ": " + reply.whyNotOf(topology.cluster());
                 LOG.debug("no list from member {}, at {}", member.id(), why);
@@ -179,22 +240,43 @@ final class MembershipWatcher implements AutoCloseable {
         return lists;
     }
 
-    /** Takes another of a member's possible targets, if the member has moved there. */
+    /**
+     * Replaces a target that is silent or wrong with another candidate at which the member responds. If the present target
+     * is meant for another member now, the replacement may also be silent.
+     */
     private boolean switchTarget(RelayMember member) {
         if (membership.isSetByApi(member.id())) {
             return false;
         }
-        for (URI target : targetsOf(member.name(), entryOf(member))) {
-            if (!target.equals(member.nextHop())
-                    && client.askTarget(target, Optional.of(member.id()))
-                            .join()
-                            .of(topology.cluster())
-                            .isPresent()) {
-                membership.follow(Optional.of(member), member.withNextHop(target));
-                return true;
-            }
-        }
-        return false;
+        Map<URI, Verdict> candidates = new LinkedHashMap<>();
+        targetsOf(member.name(), entryOf(member)).stream()
+                .filter(target -> !target.equals(member.nextHop()))
+                .forEach(target -> candidates.put(
+                        target,
+                        client.identify(member.withNextHop(target), topology.cluster())
+                                .join()));
+        Optional<URI> next = firstWith(Verdict.MATCH, candidates)
+                .or(() -> firstWith(Verdict.NO_RESPONSE, candidates)
+                        .filter(any -> verifier.isMisrouted(member) || isReassigned(member)));
+        next.ifPresent(target -> membership.follow(Optional.of(member), member.withNextHop(target)));
+        return next.isPresent();
+    }
+
+    private static Optional<URI> firstWith(Verdict verdict, Map<URI, Verdict> candidates) {
+        return candidates.keySet().stream()
+                .filter(target -> candidates.get(target) == verdict)
+                .findFirst();
+    }
+
+    /** Returns whether the options now map a member's target only to other members. */
+    private boolean isReassigned(RelayMember member) {
+        List<MemberId> claimants = listed.values().stream()
+                .filter(each -> discovery
+                        .targetsOf(name(each, membership.find(each.id())), each)
+                        .contains(member.nextHop()))
+                .map(ListedMember::id)
+                .toList();
+        return !claimants.isEmpty() && !claimants.contains(member.id());
     }
 
     private ListedMember entryOf(RelayMember member) {
@@ -227,7 +309,7 @@ final class MembershipWatcher implements AutoCloseable {
             boolean isDue = count > 1 && (Integer.bitCount(count) == 1 || count % MAX_BACKOFF_ROUNDS == 0);
             if (isDue
                     && !membership.isRefused(absence.member())
-                    && client.confirmsRemoval(absence.witness(), topology.cluster(), absence.member())
+                    && client.confirmsRemoval(absence.witness(), topology, absence.member())
                             .join()) {
                 membership.removeConfirmed(absence.member(), absence.witness().id());
             }
@@ -267,6 +349,14 @@ final class MembershipWatcher implements AutoCloseable {
                 .find(id)
                 .ifPresent(member -> found.put(
                         id, new Unrouted(id, member.name(), entryOf(member).peerUrls(), why))));
+        membership.all().stream()
+                .filter(verifier::isMisrouted)
+                .forEach(member -> found.put(member.id(), Unrouted.misrouted(member)));
+        if (unknownSender != null
+                && membership.find(unknownSender).isEmpty()
+                && !membership.former().contains(unknownSender)) {
+            found.putIfAbsent(unknownSender, Unrouted.unlisted(unknownSender));
+        }
         found.values().stream()
                 .filter(member -> !unrouted.contains(member))
                 .forEach(member -> LOG.warn("member {} cannot be routed: {}", member.id(), member.reason()));
@@ -316,6 +406,7 @@ final class MembershipWatcher implements AutoCloseable {
                 .uplinkOf(name, id)
                 .filter(configured -> !membership.isSetByApi(id))
                 .or(() -> known)
+                .or(() -> Optional.ofNullable(reportedUplinks.get(id)).filter(topology::allowsNextHop))
                 .orElseThrow(() -> new NoRouteException("--uplinks has no uplink for it" + setIt));
     }
 
@@ -337,6 +428,5 @@ final class MembershipWatcher implements AutoCloseable {
     public void close() {
         closed = true;
         rounds.close();
-        client.close();
     }
 }

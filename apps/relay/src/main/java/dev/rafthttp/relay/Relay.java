@@ -11,7 +11,10 @@ import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.MemberProxies;
+import dev.rafthttp.relay.proxy.TargetVerifier;
+import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.safety.SafetyReport;
@@ -35,6 +38,8 @@ public final class Relay implements Service {
     private final RelayThreads threads = new RelayThreads();
     private final Instruments instruments;
     private final Traffic traffic;
+    private final MemberListClient memberLists;
+    private final TargetVerifier verifier;
     private final MemberProxies proxies;
     private final Membership membership;
     private final Optional<MembershipWatcher> watcher;
@@ -57,6 +62,13 @@ public final class Relay implements Service {
         instruments = Instruments.of(
                 options.experiment(), options.topology().local(), routed -> watch.accept(routed.message()));
         traffic = new Traffic(instruments);
+        Topology topology = options.topology();
+        memberLists = new MemberListClient(
+                topology.tls(), topology.forwardProxy(), topology.local().isEmpty(), threads);
+        verifier = new TargetVerifier(
+                member -> memberLists.identify(member, topology.cluster()),
+                options.discovery().isPresent(),
+                System::nanoTime);
         proxies = new MemberProxies(
                 options.topology(),
                 traffic,
@@ -65,11 +77,18 @@ public final class Relay implements Service {
                 options.shutdownGrace(),
                 options.transport(),
                 instruments.faults(),
-                uploads());
+                uploads(),
+                verifier);
         membership = read(names);
         watcher = options.discovery()
-                .map(discovery ->
-                        new MembershipWatcher(options, discovery, membership, traffic.raft()::voters, threads));
+                .map(discovery -> new MembershipWatcher(
+                        options,
+                        discovery,
+                        membership,
+                        traffic.raft()::voters,
+                        memberLists,
+                        verifier,
+                        proxies::takeUnknownSender));
         String run = instruments.events().run();
         api = new AdminApi(
                 options.api(),
@@ -175,7 +194,11 @@ public final class Relay implements Service {
     }
 
     private List<Unrouted> unrouted() {
-        return watcher.map(MembershipWatcher::unrouted).orElse(List.of());
+        return watcher.map(MembershipWatcher::unrouted)
+                .orElseGet(() -> membership.all().stream()
+                        .filter(verifier::isMisrouted)
+                        .map(Unrouted::misrouted)
+                        .toList());
     }
 
     Traffic traffic() {
@@ -189,6 +212,7 @@ public final class Relay implements Service {
         // Before the member proxies, whose end would otherwise cause an event for every lane.
         api.close();
         proxies.close();
+        memberLists.close();
         threads.close();
         folders.close();
     }

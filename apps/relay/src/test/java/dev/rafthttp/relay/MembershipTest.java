@@ -47,7 +47,8 @@ class MembershipTest {
             Duration.ofSeconds(2),
             TransportSettings.DEFAULT,
             Optional.empty(),
-            Optional.empty());
+            Optional.empty(),
+            Relays.trustingVerifier());
 
     private final Map<MemberId, String> names = new HashMap<>();
     private final Membership membership =

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.state.StateFileException;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
@@ -123,6 +124,69 @@ class MembershipWatcherIT {
         relay.restart();
 
         assertThat(relay.member(C)).contains(learned);
+    }
+
+    private String postOfBToA(String path, byte[] body) {
+        try (RawConnection client = RawConnection.to(listedA.peerUrls().get(0))) {
+            return client.send(Relays.headersOfB("POST " + path, body.length))
+                    .send(body)
+                    .headers();
+        }
+    }
+
+    @Test
+    void shouldForwardPostsOnlyWhileTheAddresseeListensAtItsTarget() {
+        start(OptionalInt.empty());
+        a.is(B);
+
+        assertThat(postOfBToA("/raft", Relays.heartbeatOfB())).startsWith("HTTP/1.1 412 ");
+        assertThat(postOfBToA("/raft/snapshot", Relays.snapshotHeader())).startsWith("HTTP/1.1 412 ");
+        assertThat(a.posts()).isZero();
+        relay.awaitUnrouted(A, "another member listens at its target " + a.url());
+
+        a.is(A);
+        await().until(() -> postOfBToA("/raft", Relays.heartbeatOfB()), headers -> headers.startsWith("HTTP/1.1 204 "));
+        await().until(() -> relay.status("unrouted").isEmpty());
+    }
+
+    @Test
+    void shouldKeepLearnedTargetWhenRelayRestartsWithOldOptions() {
+        start(OptionalInt.empty());
+        b.close();
+        try (ListingMember moved = new ListingMember(otherTargetOfB).is(B)) {
+            moved.lists(listedA, listedB);
+            await().until(() -> relay.awaitMember(B).nextHop().equals(otherTargetOfB));
+        }
+
+        relay.restart();
+
+        assertThat(relay.awaitMember(B).nextHop()).isEqualTo(otherTargetOfB);
+    }
+
+    @Test
+    void shouldReassignTargetWhenMemberMovesWhileDownAndItsUrlIsReused() {
+        start(OptionalInt.of(OFFSET));
+        URI reused = URI.create("http://127.0.0.77:" + frontendOfC.getPort());
+        URI moved = URI.create("http://127.0.0.78:" + frontendOfC.getPort());
+        MemberId d = MemberId.parse("d");
+        bothList(listedA, listedB, voter(C, reused));
+        URI target = relay.awaitMember(C).nextHop();
+
+        bothList(listedA, listedB, voter(C, moved), voter(d, reused));
+
+        await().untilAsserted(() -> assertThat(relay.member(d)).contains(Relays.member(d, reused, target)));
+        assertThat(relay.awaitMember(C).nextHop()).hasHost("127.0.0.78");
+    }
+
+    @Test
+    void shouldRejectTargetOfAnotherMember() {
+        start(OptionalInt.empty());
+
+        assertThat(relay.request(
+                        "PUT /v1/members/b",
+                        "{\"target\":\"" + a.url() + "\",\"name\":\"member-b\",\"frontend\":\""
+                                + listedB.peerUrls().get(0) + "\"}"))
+                .contains(" 400 ", "it is the target of member a");
     }
 
     @Test

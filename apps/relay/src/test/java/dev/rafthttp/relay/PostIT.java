@@ -458,10 +458,11 @@ class PostIT extends RelayFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"200 OK", "204 No Content", "204 No Content\nX-Etcd-Cluster-ID: beef"})
-    void shouldRespond502AndCountALossWhenAnotherServerTakesTheMessage(String response) {
+    void shouldRespond502AndCountInDoubtWhenAnotherServerAcceptsTheMessage(String response) {
         assertThat(responseTo(response, "")).startsWith("HTTP/1.1 502 ");
 
-        awaitCounts(1, 0, Map.of("refused", 1L));
+        awaitCounts(1, 1, Map.of());
+        assertThat(counts().inDoubtSum()).isOne();
     }
 
     @ParameterizedTest

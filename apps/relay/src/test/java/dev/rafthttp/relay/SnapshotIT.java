@@ -153,7 +153,8 @@ class SnapshotIT extends RelayFixture {
     void shouldPassTheRefusalOnWhenItComesWithinTheBody(String given, String words, int status, String expected) {
         try (RawConnection client = RawConnection.to(frontend);
                 RawConnection next = begin(client)) {
-            next.send("HTTP/1.1 " + given + "\nContent-Length: " + words.length() + "\n\n" + words);
+            next.send("HTTP/1.1 " + given + "\nX-Etcd-Cluster-ID: cafe\nContent-Length: " + words.length() + "\n\n"
+                    + words);
             keepSending(client);
 
             assertThat(client.headers()).startsWith("HTTP/1.1 " + status + " ");

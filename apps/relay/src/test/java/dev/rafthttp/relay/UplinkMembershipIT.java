@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.fixture.ListingMember;
+import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.proxy.Topology;
 import java.net.URI;
@@ -73,6 +74,37 @@ class UplinkMembershipIT {
         assertThat(ofC.awaitMember(C).name()).isEqualTo("new");
         assertThat(ofC.awaitMember(A).nextHop()).isEqualTo(uplinkOfA);
         assertThat(ofC.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
+    }
+
+    private void requestStreamAsC() {
+        try (RawConnection c = RawConnection.to(uplinkOfA)) {
+            c.send("GET /raft/stream/message/c HTTP/1.1\nHost: a\nX-Server-From: c\n" + Relays.OF_CLUSTER + "\n")
+                    .headers();
+        }
+    }
+
+    @Test
+    void shouldLearnUnknownSenderFromOtherRelaysWhenItsAdditionWasMissed() throws InterruptedException {
+        URI uplinkOfB = Relays.freeUrl();
+        a.lists(listedA, listedB);
+        FollowingRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
+        ofA.awaitMember(B);
+        await().until(() -> {
+            requestStreamAsC();
+            return ofA.status("unrouted").toString().contains("no reachable relay has a route to it");
+        });
+
+        ListingMember b = new ListingMember(Relays.freeUrl());
+        running.add(b);
+
+        b.lists(listedA, listedB, listedC);
+        start("member-b", b.url(), uplinkOfB, Map.of("member-a", uplinkOfA, "c", uplinkOfC));
+
+        await().until(() -> {
+            requestStreamAsC();
+            return ofA.member(C).isPresent();
+        });
+        assertThat(ofA.awaitMember(C).nextHop()).isEqualTo(uplinkOfC);
     }
 
     @Test

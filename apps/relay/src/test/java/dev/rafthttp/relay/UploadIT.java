@@ -246,7 +246,7 @@ class UploadIT {
     @ParameterizedTest
     @CsvSource({
         "403, cannot process message from removed member, true, 403",
-        "403, cannot process message from removed member, false, 500",
+        "403, cannot process message from removed member, false, 409",
         "403, access denied, true, 500",
         "412, cluster ID mismatch, true, 412",
         "500, failed to save KV snapshot (full), true, 500"
@@ -262,8 +262,10 @@ class UploadIT {
         assertThat(b.headers()).startsWith("HTTP/1.1 " + seen + " ");
         b.endOutput();
         assertThat(b.rest()).contains(text);
-        awaitCounts(sender, 0, Map.of("refused", 1L));
-        awaitCounts(receiver, 0, Map.of("refused", 1L));
+        // Without the cluster ID, the response is a proxy's, and the snapshot is in doubt.
+        for (Relay relay : List.of(sender, receiver)) {
+            awaitCounts(relay, isMember ? 0 : 1, isMember ? Map.of("refused", 1L) : Map.of());
+        }
         assertThat(awaitEvent(besideB, "request-refused")).contains("\"request\":\"snapshot\"");
     }
 
@@ -337,7 +339,7 @@ class UploadIT {
                 JsonParser.parseString("{\"rules\":[{\"action\":\"drop\"}]}").getAsJsonObject());
         start(besideB);
 
-        assertThat(post().headers()).startsWith("HTTP/1.1 500 ");
+        assertThat(post().headers()).startsWith("HTTP/1.1 409 ");
         assertThat(posted).isEmpty();
     }
 

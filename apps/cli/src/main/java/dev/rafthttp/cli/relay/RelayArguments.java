@@ -35,6 +35,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -277,11 +278,23 @@ final class RelayArguments {
         List<RelayMember> members = new ArrayList<>();
         ids.forEach(
                 (name, id) -> members.add(new RelayMember(id, name, cluster.initialCluster.of(name), nextHop(name))));
+        checkDistinctTargets(members);
         return new Identity(
                 cluster.id != null ? cluster.id : ClusterIdentity.clusterId(ids.values()),
                 Optional.ofNullable(routes.local).map(ids::get),
                 members,
                 Optional.empty());
+    }
+
+    private void checkDistinctTargets(List<RelayMember> members) {
+        Map<URI, String> owners = new HashMap<>();
+        for (RelayMember member : members) {
+            String other = isDirect(member.name()) ? owners.putIfAbsent(member.nextHop(), member.name()) : null;
+            if (other != null) {
+                throw OptionException.because(
+                        TARGETS, member.name() + "=" + member.nextHop(), "member " + other + " has the same target");
+            }
+        }
     }
 
     private boolean isDirect(String name) {

@@ -4,6 +4,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.admin.config.CannotRunException;
+import dev.rafthttp.admin.config.HttpUrl;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -13,6 +14,8 @@ import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.TargetVerifier.Verdict;
+import dev.rafthttp.relay.proxy.Topology;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.tls.MemberBinding;
@@ -32,10 +35,13 @@ import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.component.LifeCycle;
 
-/** Asks members for their lists of members. Used by one thread at a time; any thread may close it. */
+/** Asks members for their lists of members. Thread-safe. */
 public final class MemberListClient implements AutoCloseable {
     /** A member that hangs delays what the others have to say by this long. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** In a request to an uplink, asks for the uplinks that its relay knows. The response has one {@code ID=URL} each. */
+    public static final String UPLINKS = "X-Rafthttp-Uplinks";
 
     /** No member has this ID. */
     private static final String NOBODY = "0";
@@ -61,9 +67,14 @@ public final class MemberListClient implements AutoCloseable {
      * What was asked, and what came of it.
      *
      * @param list empty if there was no response, or a wrong one
+     * @param uplinks the uplinks that another relay knows, if it was asked for them
      * @param failure why there is no list
      */
-    public record Reply(URI url, Optional<MemberList> list, String failure) {
+    public record Reply(URI url, Optional<MemberList> list, Map<MemberId, URI> uplinks, String failure) {
+        static Reply failed(URI url, String failure) {
+            return new Reply(url, Optional.empty(), Map.of(), failure);
+        }
+
         /** The list, if it is of this cluster. */
         public Optional<MemberList> of(ClusterId cluster) {
             return list.filter(found -> found.cluster().equals(cluster));
@@ -99,28 +110,62 @@ public final class MemberListClient implements AutoCloseable {
 
     /** Asks the member behind an uplink, whose relay forwards the request. Never completes exceptionally. */
     public CompletableFuture<Reply> askThrough(URI uplink) {
-        return list(uplink, request(uplink, Protocol.MEMBERS_PATH, Optional.empty(), true));
+        return askThrough(uplink, Optional.empty());
     }
 
     /**
-     * Whether a target confirms that a member has been removed; false if it does not respond.
+     * Like {@link #askThrough(URI)}; the reply also lists the uplinks that the relay knows.
+     *
+     * @param member the member whose certificate the relay must have; empty if it is not known
+     */
+    public CompletableFuture<Reply> askThrough(URI uplink, Optional<MemberId> member) {
+        return list(
+                uplink,
+                request(uplink, Protocol.MEMBERS_PATH, member, true).headers(headers -> headers.put(UPLINKS, "?1")));
+    }
+
+    /**
+     * Asks a member's target whether it is that member. Never completes exceptionally.
+     *
+     * <p>WIRE: no response of etcd names the responder. But a member is the only one in its own list that is not its
+     * peer, so it responds with 404 to a stream request in its own name, and with 412 to those in the others' names.
+     */
+    public CompletableFuture<Verdict> identify(RelayMember member, ClusterId cluster) {
+        return askTarget(member.nextHop(), Optional.of(member.id()))
+                .thenCompose(reply -> reply.of(cluster)
+                        .map(list -> identify(member, list))
+                        .orElseGet(() -> CompletableFuture.completedFuture(
+                                reply.list().isPresent() ? Verdict.OTHER_CLUSTER : Verdict.NO_RESPONSE)))
+                .exceptionally(failure -> Verdict.NO_RESPONSE);
+    }
+
+    private CompletableFuture<Verdict> identify(RelayMember member, MemberList list) {
+        if (list.find(member.id()).isPresent()) {
+            return isItself(member, list.cluster(), member.id())
+                    .thenApply(isItself -> isItself ? Verdict.MATCH : Verdict.MISMATCH);
+        }
+        // A member that restarts before it has applied its own addition does not list itself.
+        return list.members().stream()
+                .map(other -> isItself(member, list.cluster(), other.id()))
+                .reduce(CompletableFuture.completedFuture(false), (a, b) -> a.thenCombine(b, Boolean::logicalOr))
+                .thenApply(isOther -> isOther ? Verdict.MISMATCH : Verdict.MATCH);
+    }
+
+    private CompletableFuture<Boolean> isItself(RelayMember at, ClusterId cluster, MemberId listed) {
+        return requestStream(at, cluster, listed, isAlone)
+                .thenApply(response -> response.getStatus() == Refusal.SENDER_NOT_FOUND.status());
+    }
+
+    /**
+     * Whether a target, or the relay at an uplink, confirms that a member has been removed; false if it does not respond.
      *
      * <p>WIRE: etcd remembers removed IDs for ever, and responds to their requests for a stream with 410. A member that
      * is merely behind responds with 404. It checks the addressee last, so a request that names none never opens a
      * stream.
      */
-    public CompletableFuture<Boolean> confirmsRemoval(RelayMember witness, ClusterId cluster, MemberId member) {
-        Request request = request(
-                        witness.nextHop(),
-                        Protocol.pullPath(StreamType.MESSAGE, member),
-                        Optional.of(witness.id()),
-                        isAlone)
-                .headers(headers -> headers.put(Protocol.CLUSTER_ID, cluster.toString())
-                        .put(Protocol.SERVER_FROM, member.toString())
-                        .put(Protocol.SERVER_VERSION, ServerVersion.DEFAULT.toString())
-                        .put(Protocol.MIN_CLUSTER_VERSION, ServerVersion.MIN_CLUSTER.toString())
-                        .put(Protocol.RAFT_TO, NOBODY));
-        return send(request)
+    public CompletableFuture<Boolean> confirmsRemoval(RelayMember witness, Topology topology, MemberId member) {
+        ClusterId cluster = topology.cluster();
+        return requestStream(witness, cluster, member, !topology.isLocal(witness.id()))
                 .handle((response, failure) -> failure == null
                         && Refusal.meaning(
                                         Refusal.Asked.STREAM,
@@ -129,6 +174,17 @@ public final class MemberListClient implements AutoCloseable {
                                         response.getStatus(),
                                         "")
                                 == Refusal.Meaning.REMOVED);
+    }
+
+    /** Requests a stream in a member's name. The request names no addressee, so it is always rejected. */
+    private CompletableFuture<ContentResponse> requestStream(
+            RelayMember at, ClusterId cluster, MemberId from, boolean isProxied) {
+        return send(request(at.nextHop(), Protocol.pullPath(StreamType.MESSAGE, from), Optional.of(at.id()), isProxied)
+                .headers(headers -> headers.put(Protocol.CLUSTER_ID, cluster.toString())
+                        .put(Protocol.SERVER_FROM, from.toString())
+                        .put(Protocol.SERVER_VERSION, ServerVersion.DEFAULT.toString())
+                        .put(Protocol.MIN_CLUSTER_VERSION, ServerVersion.MIN_CLUSTER.toString())
+                        .put(Protocol.RAFT_TO, NOBODY)));
     }
 
     private Request request(URI url, String path, Optional<MemberId> member, boolean isProxied) {
@@ -145,18 +201,33 @@ public final class MemberListClient implements AutoCloseable {
     private static CompletableFuture<Reply> list(URI url, Request request) {
         return send(request)
                 .thenApply(response -> reply(url, response))
-                .exceptionally(failure -> new Reply(url, Optional.empty(), Failures.brief(Failures.cause(failure))));
+                .exceptionally(failure -> Reply.failed(url, Failures.brief(Failures.cause(failure))));
     }
 
     private static Reply reply(URI url, ContentResponse response) {
         String cluster = response.getHeaders().get(Protocol.CLUSTER_ID);
         if (response.getStatus() != HttpStatus.OK_200 || cluster == null) {
-            return new Reply(
-                    url,
-                    Optional.empty(),
-                    "it responded with " + response.getStatus() + ", and not with the members of a cluster");
+            return Reply.failed(
+                    url, "it responded with " + response.getStatus() + ", and not with the members of a cluster");
         }
-        return new Reply(url, Optional.of(MemberList.parse(ClusterId.parse(cluster), response.getContent())), "");
+        return new Reply(
+                url,
+                Optional.of(MemberList.parse(ClusterId.parse(cluster), response.getContent())),
+                uplinksIn(response),
+                "");
+    }
+
+    private static Map<MemberId, URI> uplinksIn(ContentResponse response) {
+        Map<MemberId, URI> uplinks = new HashMap<>();
+        for (String entry : response.getHeaders().getCSV(UPLINKS, false)) {
+            int separator = entry.indexOf('=');
+            if (separator > 0) {
+                uplinks.put(
+                        MemberId.parse(entry.substring(0, separator)),
+                        HttpUrl.parsePeer(entry.substring(separator + 1)));
+            }
+        }
+        return uplinks;
     }
 
     private synchronized HttpClient client(Way way) {

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
@@ -36,6 +37,7 @@ final class Couplings {
     private final Function<MemberId, Optional<StreamControl>> streams;
     private final Coupling.Timer timer;
     private final RelayEvents events;
+    private final TargetListener targets;
     private final OutageLog outages = new OutageLog();
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
 
@@ -45,13 +47,24 @@ final class Couplings {
     /** For people: the members of which another member has said that they are removed, and has not accepted them since. */
     private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
 
+    /** Is told what the dials of streams reveal about the members' targets. Must not block. */
+    interface TargetListener {
+        /** The target has accepted a stream request that was addressed to the member. */
+        default void confirmed(MemberId member) {}
+
+        /** The target has rejected a stream request as addressed to another member or cluster. */
+        default void suspected(MemberId member) {}
+    }
+
     /** @param streams gives the streams of a member's proxy, if there is one now */
     Couplings(
             Topology topology,
             Function<MemberId, Optional<StreamControl>> streams,
             Coupling.Timer timer,
-            RelayEvents events) {
+            RelayEvents events,
+            TargetListener targets) {
         this.topology = topology;
+        this.targets = targets;
         this.streams = streams;
         this.timer = timer;
         this.events = events;
@@ -132,6 +145,13 @@ final class Couplings {
         if (coupling != null) {
             event.accept(coupling);
         }
+    }
+
+    /** Returns whether a stream from a member carries messages now. */
+    boolean isAttachedFrom(MemberId member) {
+        return couplings.entrySet().stream()
+                .anyMatch(each ->
+                        each.getKey().from().equals(member) && each.getValue().isAttached());
     }
 
     boolean isAnyAttached() {
@@ -232,6 +252,7 @@ final class Couplings {
                 boolean isDialled = topology.isDirect(peer) == (direction == Direction.INBOUND);
                 if (isDialled) {
                     outages.succeeded(new OutageLog.Dial(proxied, peer, type));
+                    targets.confirmed(peer);
                 }
                 if (!removals.isEmpty()) {
                     removals.computeIfPresent(
@@ -259,6 +280,9 @@ final class Couplings {
                     passOnRemoval(source(peer, type), removed);
                 }
                 if (topology.isDirect(peer)) {
+                    if (cause instanceof ClusterMismatchException) {
+                        targets.suspected(peer);
+                    }
                     tell(source(peer, type), coupling -> coupling.sourceRefused(cause));
                 } else {
                     tell(sink(peer, type), Coupling::sinkRefused);

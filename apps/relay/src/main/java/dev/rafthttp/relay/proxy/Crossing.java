@@ -6,6 +6,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,23 +56,29 @@ final class Crossing implements RaftCallback, PostForwarder {
     private final MemberId proxied;
     private final Function<MemberId, @Nullable MemberProxy> proxies;
     private final Predicate<MemberId> isRemoved;
+    private final Supplier<CompletionStage<Void>> verification;
     private final Traffic traffic;
     private final RelayEvents events;
     private final @Nullable RelayFaults faults;
     private final RateLimitedLogger malformedLog = new RateLimitedLogger(Crossing.class);
     private final LogLimiter snapshotLog = new LogLimiter(System::nanoTime);
 
-    /** @param proxies gives the proxy of a member; null if it has just been removed */
+    /**
+     * @param proxies returns the proxy of a member; null if it has just been removed
+     * @param verification completes when the next hop is known to be the proxied member, and fails otherwise
+     */
     Crossing(
             MemberId proxied,
             Function<MemberId, @Nullable MemberProxy> proxies,
             Predicate<MemberId> isRemoved,
+            Supplier<CompletionStage<Void>> verification,
             Traffic traffic,
             RelayEvents events,
             Optional<FaultInjector> injector) {
         this.proxied = proxied;
         this.proxies = proxies;
         this.isRemoved = isRemoved;
+        this.verification = verification;
         this.traffic = traffic;
         this.events = events;
         this.faults = injector.map(rules -> new RelayFaults(
@@ -145,8 +153,9 @@ final class Crossing implements RaftCallback, PostForwarder {
             return CompletableFuture.failedStage(noProxy(sender));
         }
         AtomicBoolean isWritten = new AtomicBoolean();
-        return proxy.streams()
-                .post(Envelope.of(message), () -> isWritten.set(true))
+        return verification
+                .get()
+                .thenCompose(verified -> proxy.streams().post(Envelope.of(message), () -> isWritten.set(true)))
                 .whenComplete((done, failure) -> countPost(envelope, isWritten.get(), failure));
     }
 
@@ -155,7 +164,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         MessageType type = post.message().getType();
         if (failure == null) {
             counts.out(type, 1);
-        } else if (Failures.cause(failure).getCause() instanceof RefusalResponse) {
+        } else if (Failures.cause(failure).getCause() instanceof RefusalResponse response && response.isDefinite()) {
             counts.dropped(type, DropReason.REFUSED.label());
         } else if (isWritten) {
             counts.out(type, 1);
@@ -178,9 +187,19 @@ final class Crossing implements RaftCallback, PostForwarder {
             return SnapshotSender.unsent(data, new PeerUnreachableException("lost on purpose, by " + FaultsApi.PATH));
         }
         MemberProxy proxy = exit(snapshot.message(), snapshot.peer());
-        return proxy == null
-                ? SnapshotSender.unsent(data, noProxy(snapshot.peer()))
-                : proxy.transport().sendSnapshot(Envelope.of(snapshot.message()), data);
+        if (proxy == null) {
+            return SnapshotSender.unsent(data, noProxy(snapshot.peer()));
+        }
+        return verification
+                .get()
+                .handle((verified, failure) -> {
+                    if (failure == null) {
+                        return proxy.transport().sendSnapshot(Envelope.of(snapshot.message()), data);
+                    }
+                    countPost(snapshot, false, failure);
+                    return SnapshotSender.<Void>unsent(data, (RaftTransportException) Failures.cause(failure));
+                })
+                .thenCompose(Function.identity());
     }
 
     /**
@@ -205,9 +224,17 @@ final class Crossing implements RaftCallback, PostForwarder {
                 if (!validate(snapshot)) {
                     throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, MALFORMED);
                 }
-                return sendSnapshot(snapshot, SnapshotSource.of(data));
+                return sendSnapshot(snapshot, SnapshotSource.of(data)).exceptionallyCompose(Crossing::uploadFailure);
             }
         };
+    }
+
+    /** Tells the sender of an upload that it was rejected only if the member has said so. */
+    private static CompletionStage<Void> uploadFailure(Throwable failure) {
+        Throwable cause = Failures.cause(failure);
+        boolean isDefinite = cause.getCause() instanceof RefusalResponse response && response.isDefinite();
+        return CompletableFuture.failedStage(
+                isDefinite ? cause : new SnapshotRejectedException(Refusal.OUTCOME_UNKNOWN, Failures.brief(cause)));
     }
 
     @Override

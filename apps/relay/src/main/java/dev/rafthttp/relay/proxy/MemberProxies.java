@@ -1,15 +1,20 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.spi.relay.RefusalResponse;
 import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.transport.ReceiveBudget;
 import java.io.IOException;
@@ -25,12 +30,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.eclipse.jetty.server.Handler;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,6 +72,8 @@ public final class MemberProxies implements AutoCloseable {
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
     private final Optional<FaultInjector> faults;
     private final Optional<FileSnapshotStore> uploads;
+    private final TargetVerifier verifier;
+    private final AtomicReference<@Nullable MemberId> unknownSender = new AtomicReference<>();
 
     /**
      * @param log receives the events
@@ -78,8 +90,10 @@ public final class MemberProxies implements AutoCloseable {
             Duration grace,
             TransportSettings settings,
             Optional<FaultInjector> faults,
-            Optional<FileSnapshotStore> uploads) {
+            Optional<FileSnapshotStore> uploads,
+            TargetVerifier verifier) {
         this.topology = topology;
+        this.verifier = verifier;
         this.traffic = traffic;
         this.threads = threads;
         this.grace = grace;
@@ -89,7 +103,72 @@ public final class MemberProxies implements AutoCloseable {
         this.received = new ReceiveBudget(settings.limits().receiveBytes());
         this.timer = Executors.newSingleThreadScheduledExecutor(MemberProxies::timerThread);
         this.events = new RelayEvents(log, topology, (task, millis) -> schedule(Duration.ofMillis(millis), task));
-        this.couplings = new Couplings(topology, this::streams, (pause, task) -> schedule(pause, task), events);
+        this.couplings =
+                new Couplings(topology, this::streams, (pause, task) -> schedule(pause, task), events, new Targets());
+    }
+
+    private final class Targets implements Couplings.TargetListener {
+        @Override
+        public void confirmed(MemberId member) {
+            verifier.forget(member);
+        }
+
+        @Override
+        public void suspected(MemberId member) {
+            Optional.ofNullable(proxies.get(member)).ifPresent(proxy -> verifier.check(proxy.member()));
+        }
+    }
+
+    /** Completes when a message may be posted to a member's next hop. Another relay checks the addressee itself. */
+    private CompletionStage<Void> verifyAddressee(MemberId id) {
+        MemberProxy proxy = proxies.get(id);
+        if (proxy == null || !topology.isDirect(id) || couplings.isAttachedFrom(id)) {
+            return RaftCallback.TAKEN;
+        }
+        RelayMember member = proxy.member();
+        return verifier.verify(member).thenAccept(verdict -> {
+            if (verdict == TargetVerifier.Verdict.MISMATCH) {
+                throw misrouted(member);
+            }
+            if (verdict == TargetVerifier.Verdict.NO_RESPONSE
+                    || !proxy.member().nextHop().equals(member.nextHop())) {
+                throw new PeerUnreachableException("cannot verify member " + id + " at " + member.nextHop());
+            }
+        });
+    }
+
+    /** Returns the rejection that etcd would send if it checked the addressee of a post. */
+    private PeerUnreachableException misrouted(RelayMember member) {
+        Refusal refusal = Refusal.TO_FIELD_MISMATCH;
+        return new PeerUnreachableException(
+                "cannot forward to member " + member.id() + ": another member listens at " + member.nextHop(),
+                new RefusalResponse(
+                        refusal.status(),
+                        Map.of(Protocol.CLUSTER_ID, List.of(topology.cluster().toString())),
+                        refusal.words() + "\n"));
+    }
+
+    /** Returns a member without a proxy that has sent a request to the uplink since the last call. */
+    public Optional<MemberId> takeUnknownSender() {
+        return Optional.ofNullable(unknownSender.getAndSet(null));
+    }
+
+    /** Adds what only the uplink does to the handler of a proxy. */
+    private Handler wrap(MemberId proxied, Handler handler) {
+        return topology.isLocal(proxied) ? new UplinkDirectory(this::otherUplinks, this::sawSender, handler) : handler;
+    }
+
+    private Map<MemberId, URI> otherUplinks() {
+        return proxies.values().stream()
+                .map(MemberProxy::member)
+                .filter(member -> !topology.isLocal(member.id()))
+                .collect(Collectors.toMap(RelayMember::id, RelayMember::nextHop));
+    }
+
+    private void sawSender(MemberId sender) {
+        if (!proxies.containsKey(sender)) {
+            unknownSender.set(sender);
+        }
     }
 
     /** The streams of a member's proxy, if there is one now. */
@@ -147,7 +226,14 @@ public final class MemberProxies implements AutoCloseable {
 
     private MemberProxy create(RelayMember member) {
         traffic.know(member.id());
-        Crossing crossing = new Crossing(member.id(), proxies::get, removed::containsKey, traffic, events, faults);
+        Crossing crossing = new Crossing(
+                member.id(),
+                proxies::get,
+                removed::containsKey,
+                () -> verifyAddressee(member.id()),
+                traffic,
+                events,
+                faults);
         MemberProxy proxy = new MemberProxy(
                 member,
                 topology,
@@ -161,7 +247,8 @@ public final class MemberProxies implements AutoCloseable {
                 relay,
                 grace,
                 settings,
-                received);
+                received,
+                handler -> wrap(member.id(), handler));
         proxies.put(member.id(), proxy);
         return proxy;
     }
@@ -217,6 +304,7 @@ public final class MemberProxies implements AutoCloseable {
         }
         MemberProxy proxy = proxies.remove(member);
         couplings.forget(member);
+        verifier.forget(member);
         if (proxy != null) {
             proxy.close();
             LOG.info("member {} ({}) has been removed", member, proxy.member().name());

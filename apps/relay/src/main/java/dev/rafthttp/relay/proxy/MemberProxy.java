@@ -3,6 +3,7 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
+import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.config.TransportSettings;
@@ -28,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
@@ -62,6 +64,7 @@ public final class MemberProxy implements AutoCloseable {
      * @param threads shared by all member proxies
      * @param relay the name of this run, for its own requests
      * @param received shared by all member proxies
+     * @param wrapper wraps the handler of the frontend
      */
     MemberProxy(
             RelayMember member,
@@ -76,7 +79,8 @@ public final class MemberProxy implements AutoCloseable {
             String relay,
             Duration grace,
             TransportSettings settings,
-            ReceiveBudget received) {
+            ReceiveBudget received,
+            UnaryOperator<Handler> wrapper) {
         this.member = member;
         this.topology = topology;
         this.couplings = couplings;
@@ -110,7 +114,7 @@ public final class MemberProxy implements AutoCloseable {
         this.frontend = new Frontend(
                 threads,
                 this::mayBeMember,
-                watched,
+                wrapper.apply(watched),
                 grace,
                 internals.runtime().tls().filter(files -> !topology.areListenersPlain()),
                 settings.access());
@@ -160,6 +164,8 @@ public final class MemberProxy implements AutoCloseable {
             RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
         JettyRaftTransport.Builder config = settings.builder(member.id(), topology.cluster())
                 .peerUrls(member.frontends())
+                // Only the membership adds routes.
+                .remotes(RemotePolicy.DENY)
                 .unknownTypes(true)
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {

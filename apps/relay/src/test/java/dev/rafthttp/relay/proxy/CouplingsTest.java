@@ -56,7 +56,8 @@ class CouplingsTest {
             BESIDE_A,
             id -> Optional.of(new Streams(id)),
             (pause, task) -> timers.add(task),
-            new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}));
+            new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}),
+            new Couplings.TargetListener() {});
     private final StreamCoupler ofA = couplings.of(Relays.A, NO_POSTS);
 
     /** The streams of a member proxy that has no peer any more. */
@@ -65,6 +66,11 @@ class CouplingsTest {
 
         Streams(MemberId proxied) {
             this.proxied = proxied;
+        }
+
+        @Override
+        public boolean isRemote(MemberId member) {
+            return false;
         }
 
         @Override

@@ -70,7 +70,8 @@ class MemberProxiesTest {
                 Duration.ofSeconds(2),
                 TransportSettings.DEFAULT,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                Relays.trustingVerifier());
     }
 
     private void assertIsReleased() {
