@@ -1,6 +1,7 @@
 package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -15,6 +16,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
@@ -240,6 +242,20 @@ public final class Forwarder extends ProxyHandler.Reverse {
         }
         var ignored = oldest.abort(
                 new RejectedExecutionException("more than " + maxAnonymous + " requests without a sender"));
+    }
+
+    /**
+     * Aborts the requests in flight, because the next hop has changed. WIRE: etcd 3.4 waits forever for {@code /version} before it
+     * serves. A new member that listens at the former target would wait for itself.
+     */
+    public void abortAll() {
+        List<org.eclipse.jetty.client.Request> inFlight;
+        synchronized (anonymous) {
+            inFlight = List.copyOf(anonymous);
+        }
+        for (org.eclipse.jetty.client.Request onward : inFlight) {
+            var ignored = onward.abort(new PeerUnreachableException("member " + member + " has moved"));
+        }
     }
 
     private void forget(org.eclipse.jetty.client.Request onward) {

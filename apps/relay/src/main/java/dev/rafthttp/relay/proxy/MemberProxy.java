@@ -47,6 +47,7 @@ public final class MemberProxy implements AutoCloseable {
     private final JettyRaftTransport transport;
     private final TransportInternals internals;
     private final Frontend frontend;
+    private final Forwarder forwarder;
 
     /** The members to which it talks. */
     private final Set<MemberId> met = new HashSet<>();
@@ -97,7 +98,7 @@ public final class MemberProxy implements AutoCloseable {
         ServletContextHandler servlets = new ServletContextHandler("/");
         internals.servlets().addTo(servlets);
 
-        Handler forwarder = new Forwarder(
+        this.forwarder = new Forwarder(
                 member.id(),
                 () -> this.member.nextHop(),
                 !topology.isDirect(member.id()),
@@ -201,7 +202,11 @@ public final class MemberProxy implements AutoCloseable {
      */
     void update(RelayMember changed) {
         frontend.listen(topology.listens(changed));
+        boolean hasMoved = !changed.nextHop().equals(member.nextHop());
         member = changed;
+        if (hasMoved) {
+            forwarder.abortAll();
+        }
     }
 
     /** Talks to another member, from now on or at another URL. */
