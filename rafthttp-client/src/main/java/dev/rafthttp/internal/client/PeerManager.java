@@ -520,6 +520,13 @@ setReceiving(false).forEach(each -> each.peer().stopReceiving());
         }
     }
 
+    @Override
+    public void advertised(Peer peer, List<URI> urls) {
+        if (!urls.isEmpty() && (urls.stream().anyMatch(peer.urls().urls()::contains) || isAllowed(peer.id(), urls))) {
+            peer.urls().advertised(urls);
+        }
+    }
+
     /** The policy is the user's code. No lock is held while it runs. */
     private boolean isAllowed(MemberId id, List<URI> urls) {
         try {

@@ -70,6 +70,9 @@ final class StreamDialer {
     /** Lines per outage. More reasons tell nothing new, and a peer may word each of its responses in another way. */
     private static final int MAX_LOGGED_REFUSALS = 6;
 
+    /** How long a stream stays at an advertised URL before the configured ones are retried. Most members catch up sooner. */
+    private static final long FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     /** The pause between two trials of a stream doubles up to the longest. To correct a proxy takes a person minutes. */
     private static final long FIRST_TRIAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -320,6 +323,10 @@ final class StreamDialer {
         acceptedCertificates = attempt.certificates;
         attempt.openedNanos = environment.scheduler().nanoTime();
         prefersBatches = attempt.isBatched;
+        peer.urls().reached(attempt.url);
+        if (peer.dialect() == Dialect.PUSH && !peer.urls().urls().contains(attempt.url)) {
+            limitFallback(attempt);
+        }
         if (attempt.isProxied()) {
             long maxAgeNanos = proxiedAge.maxNanos(attempt.openedNanos);
             // Not both lanes at the same moment.
@@ -333,6 +340,21 @@ final class StreamDialer {
             trialPauseNanos = FIRST_TRIAL_PAUSE_NANOS;
             logPassage(attempt, Passage.CLEAR);
         }
+    }
+
+    private void limitFallback(Attempt attempt) {
+        LOG.warn(
+                "peer {} is unreachable at {}; opened the {} stream at its advertised URL {}",
+                peer.id(),
+                peer.urls().urls(),
+                type.label(),
+                attempt.url);
+        attempt.later(FALLBACK_NANOS, () -> {
+            if (!peer.urls().urls().contains(attempt.url)) {
+                peer.urls().unreachable(attempt.url);
+                attempt.finish();
+            }
+        });
     }
 
     // Proxies.
@@ -461,6 +483,10 @@ final class StreamDialer {
         }
         if (cause instanceof RemovedMemberException removed) {
             environment.reports().removed(removed);
+        }
+        if (!(cause.getCause() instanceof RefusalResponse refusal)
+                || refusal.status() == Refusal.TO_FIELD_MISMATCH.status()) {
+            peer.urls().missed(attempt.url);
         }
         peer.dialFailed(type, attempt.url, cause);
         idle(pauseNanosAfter(attempt.url, cause));

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class UrlPicker {
     private final AtomicReference<Choice> choice;
+    private final UrlFallback fallback = new UrlFallback();
 
     private record Choice(List<URI> urls, int picked) {
         URI url() {
@@ -25,11 +26,15 @@ public final class UrlPicker {
 
     /** The URL to dial now. */
     public URI pick() {
-        return choice.get().url();
+        URI advertised = fallback.active();
+        return advertised == null ? choice.get().url() : advertised;
     }
 
     /** A dial of a URL has failed. Picks the next one, unless another one has been picked already. */
     public void unreachable(URI url) {
+        if (url.equals(fallback.active())) {
+            fallback.reset();
+        }
         choice.updateAndGet(
                 now -> now.url().equals(url) ? new Choice(now.urls, (now.picked + 1) % now.urls.size()) : now);
     }
@@ -37,6 +42,26 @@ public final class UrlPicker {
     /** Replaces the URLs and picks the first. */
     public void update(List<URI> urls) {
         choice.set(new Choice(PeerUrls.check(urls), 0));
+        fallback.reset();
+    }
+
+    /** Records the URLs that the peer advertises; see {@link UrlFallback}. */
+    public void advertised(List<URI> urls) {
+        fallback.advertised(urls);
+    }
+
+    /** Records the stream that a dial has opened. */
+    void reached(URI url) {
+        if (urls().contains(url)) {
+            fallback.reached();
+        }
+    }
+
+    /** Records a dial that found nobody, or another member. */
+    void missed(URI url) {
+        if (urls().contains(url)) {
+            fallback.missed(urls());
+        }
     }
 
     /** All URLs, in the order of configuration. */

@@ -11,6 +11,7 @@ class UrlPickerTest {
     private static final URI A = URI.create("http://a:2380");
     private static final URI B = URI.create("http://b:2380");
     private static final URI C = URI.create("http://c:2380");
+    private static final URI MOVED = URI.create("http://moved:2380");
 
     private final UrlPicker picker = new UrlPicker(List.of(A, B, C));
 
@@ -56,6 +57,37 @@ class UrlPickerTest {
 
         assertThat(picker.pick()).isEqualTo(C);
         assertThat(picker.urls()).containsExactly(C, A);
+    }
+
+    @Test
+    void shouldPickAdvertisedUrlUntilItFailsWhenPeerIsMissing() {
+        miss();
+        picker.advertised(List.of(MOVED));
+        assertThat(picker.pick()).isEqualTo(A);
+
+        miss();
+        assertThat(picker.pick()).isEqualTo(MOVED);
+
+        picker.unreachable(MOVED);
+        assertThat(picker.pick()).isEqualTo(A);
+    }
+
+    @Test
+    void shouldNotBypassProxyUntilPeerAdvertisesNewUrls() {
+        picker.reached(A);
+        picker.advertised(List.of(URI.create("http://behind-proxy:2380")));
+        miss();
+        assertThat(picker.pick()).isEqualTo(A);
+
+        picker.advertised(List.of(MOVED));
+        miss();
+        assertThat(picker.pick()).isEqualTo(MOVED);
+    }
+
+    private void miss() {
+        for (int i = 0; i < UrlFallback.FAILURES; i++) {
+            picker.missed(A);
+        }
     }
 
     @Test

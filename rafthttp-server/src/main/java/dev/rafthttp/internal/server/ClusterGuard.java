@@ -163,6 +163,9 @@ final class ClusterGuard {
         Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
         checkCertificate(id, peer.urls().urls(), request);
         checkAddressee(request);
+        if (dialect == Dialect.PUSH && peer.dialect() == Dialect.PUSH) {
+            registry.advertised(peer, advertisedUrls(id, request));
+        }
         return peer;
     }
 
