@@ -1,6 +1,7 @@
 package dev.rafthttp.microraft;
 
 import static io.microraft.MembershipChangeMode.ADD_LEARNER;
+import static io.microraft.MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER;
 import static io.microraft.MembershipChangeMode.REMOVE_MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -20,6 +21,8 @@ import io.microraft.RaftNode.RaftNodeBuilder;
 import io.microraft.report.RaftGroupMembers;
 import io.microraft.statemachine.StateMachine;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,21 +53,23 @@ class MicroRaftGroupsIT {
             .mapToObj(id -> MemberEndpoint.of(id, FreeUrls.next().toString()))
             .toList();
     private final Map<Replica, Register> registers = new ConcurrentHashMap<>();
+    private final List<MicroRaftGroups> members = new ArrayList<>();
     private volatile MicroRaftGroups.UnknownGroupHandler unknownGroups = (groups, envelope) -> {};
-    private List<MicroRaftGroups> members = List.of();
 
     private record Replica(long group, long id) {}
 
     @BeforeEach
     void start() {
-        members = endpoints.stream()
-                .map(local -> MicroRaftGroups.builder(new ClusterId(0xcafe), local, endpoints)
-                        .memberOfReplica(replica -> new MemberId(replica & 0xf))
-                        .unknownGroups((groups, envelope) -> unknownGroups.handle(groups, envelope))
-                        .threads(2)
-                        .build(OperationCodec.strings()))
-                .toList();
+        endpoints.forEach(local -> members.add(build(local)));
         members.forEach(MicroRaftGroups::start);
+    }
+
+    private MicroRaftGroups build(MemberEndpoint local) {
+        return MicroRaftGroups.builder(new ClusterId(0xcafe), local, endpoints)
+                .memberOfReplica(replica -> new MemberId(replica & 0xf))
+                .unknownGroups((groups, envelope) -> unknownGroups.handle(groups, envelope))
+                .threads(2)
+                .build(OperationCodec.strings());
     }
 
     @AfterEach
@@ -134,6 +139,37 @@ class MicroRaftGroupsIT {
         change(1, successor, ADD_LEARNER);
 
         awaitValue(1, successor, "before");
+    }
+
+    @Test
+    void shouldCatchUpWhenMemberMissedAdditionOfLeader() {
+        member(3).close();
+        member(1).add(1, node(1, 0x11, 0x11, 0x12, 0x13)).join();
+        member(2).add(1, node(1, 0x12, 0x11, 0x12, 0x13)).join();
+        MemberEndpoint fourth = MemberEndpoint.of(4, FreeUrls.next().toString());
+        members.add(build(fourth));
+        member(4).start();
+        member(1).transport().addPeer(fourth.id(), fourth.urls());
+        member(2).transport().addPeer(fourth.id(), fourth.urls());
+        RaftNode added = member(4).add(1, node(1, 0x14, 0x11, 0x12, 0x13)).join();
+        write(1, "before");
+        change(1, 0x14, ADD_LEARNER);
+        change(1, 0x14, ADD_OR_PROMOTE_TO_FOLLOWER);
+        eventually().until(() -> {
+            onLeader(1, leader -> leader.transferLeadership(added.getLocalEndpoint()));
+            return added.getLocalEndpoint().equals(added.getTerm().getLeaderEndpoint());
+        });
+        write(1, "missed");
+
+        members.set(2, build(endpoints.get(2)));
+        member(3).add(1, node(1, 0x13, 0x11, 0x12, 0x13)).join();
+        member(3).start();
+
+        awaitValue(1, 0x13, "missed");
+        // Three of four voters remain, so the write needs the acknowledgment of member 3.
+        member(1).close();
+        write(1, "after");
+        assertThat(added.getTerm().getLeaderEndpoint()).isEqualTo(added.getLocalEndpoint());
     }
 
     /** docs/guides/microraft.md shows these lines. */
@@ -264,7 +300,9 @@ class MicroRaftGroupsIT {
         RaftEndpoint endpoint = MemberEndpoint.of(replica);
         onLeader(group, leader -> {
             RaftGroupMembers now = leader.getCommittedMembers();
-            return now.getMembers().contains(endpoint) == (mode == ADD_LEARNER)
+            Collection<RaftEndpoint> affected =
+                    mode == ADD_OR_PROMOTE_TO_FOLLOWER ? now.getVotingMembers() : now.getMembers();
+            return affected.contains(endpoint) == (mode != REMOVE_MEMBER)
                     ? CompletableFuture.completedFuture(true)
                     : leader.changeMembership(endpoint, mode, now.getLogIndex()).thenApply(Objects::nonNull);
         });

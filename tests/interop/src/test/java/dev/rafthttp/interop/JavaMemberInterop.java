@@ -34,6 +34,8 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -62,6 +64,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
+    private Founders founders;
+
     EtcdRelease release;
     M java;
     EtcdMember a;
@@ -83,11 +87,9 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         release = EtcdRelease.forTests();
         Map<String, URI> cluster = new TreeMap<>();
         for (String name : List.of("a", "b", "c")) {
-            tls(name).ifPresent(files -> tls.put(name, files));
-            URI url = FreeUrls.next();
-            cluster.put(name, tls.containsKey(name) ? URI.create("https://" + url.getAuthority()) : url);
+            cluster.put(name, peerUrl(name));
         }
-        Founders founders = new Founders(cluster, TOKEN);
+        founders = new Founders(cluster, TOKEN);
         java = javaMember("c", founders);
         java.start();
         List<String> bootstrap = new ArrayList<>(founders.options());
@@ -97,6 +99,13 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         awaitHealthy(a, b);
         // Otherwise a test's puts may compact the log before the leader has found out where the member's log ends.
         await("the first entries").atMost(PATIENCE).until(() -> java.committed() > 0);
+    }
+
+    /** Allocates the peer URL of a new member, and its TLS files if it needs any. */
+    private URI peerUrl(String name) {
+        tls(name).ifPresent(files -> tls.put(name, files));
+        URI url = FreeUrls.next();
+        return tls.containsKey(name) ? URI.create("https://" + url.getAuthority()) : url;
     }
 
     private EtcdMember etcd(String name, URI peer, URI client, Path home, List<String> bootstrap) {
@@ -130,6 +139,46 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
             all.add(java);
         }
         Closing.all(all);
+    }
+
+    /** The Java member never applies configuration changes, so the new member stays unknown to its transport. */
+    @Test
+    @Tag("etcd")
+    void shouldFollowLeaderWhenItMissedItsAddition() {
+        EtcdMember d = addVoter("d");
+        String id = idOf(d);
+        retry("leadership of d", () -> etcdctl(leader()).run("move-leader", id));
+
+        outlive(a, d, "unknown-leader");
+
+        propose("proposed", "to the unknown leader");
+        assertThat(java.failures()).isEmpty();
+        assertThat(java.removals()).isEmpty();
+    }
+
+    private EtcdMember addVoter(String name) {
+        Map<String, URI> cluster = new TreeMap<>(founders.urls());
+        URI url = peerUrl(name);
+        cluster.put(name, url);
+        // etcd changes members only when all have been connected for five seconds.
+        retry("addition of " + name, () -> etcdctl(a).run("member", "add", name, "--learner", "--peer-urls=" + url));
+        // The new member exits if the member that it asks does not list it yet.
+        await(name + " in the list of b")
+                .atMost(PATIENCE)
+                .until(() -> etcdctl(b).run("member", "list").contains(url.toString()));
+        List<String> bootstrap = new ArrayList<>(new Founders(cluster, TOKEN).options());
+        bootstrap.add("--initial-cluster-state=existing");
+        EtcdMember added = etcd(name, url, FreeUrls.next(), folder.resolve(name), bootstrap);
+        retry("promotion of " + name, () -> etcdctl(a).run("member", "promote", idOf(added)));
+        return added;
+    }
+
+    private static void retry(String what, Runnable command) {
+        await(what)
+                .atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(200))
+                .ignoreExceptionsInstanceOf(Command.FailedException.class)
+                .untilAsserted(command::run);
     }
 
     /** Writes through the survivor commit only because the Java member acknowledges them, or votes for it before. */
