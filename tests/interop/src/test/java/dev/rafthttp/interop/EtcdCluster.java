@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import dev.rafthttp.testkit.Command;
 import io.etcd.jetcd.Client;
 import java.net.URI;
@@ -104,6 +105,10 @@ final class EtcdCluster implements AutoCloseable {
         return List.copyOf(members.values());
     }
 
+    List<EtcdMember> running() {
+        return members().stream().filter(member -> member.process().isAlive()).toList();
+    }
+
     EtcdMember member(String name) {
         EtcdMember member = members.get(name);
         if (member == null) {
@@ -130,15 +135,23 @@ final class EtcdCluster implements AutoCloseable {
                 name -> Client.builder().endpoints(member.urls().client()).build());
     }
 
-    /** A member's ID, as it says itself; one that has just been started needs a moment for it. */
+    /** Returns a member's ID. Waits for a member that is starting, and asks the others about one that is down. */
     String idOf(EtcdMember member) {
+        if (!member.process().isAlive()) {
+            JsonPrimitive name = new JsonPrimitive(member.name());
+            return listed(leader()).entrySet().stream()
+                    .filter(entry -> name.equals(entry.getValue().get("name")))
+                    .findAny()
+                    .orElseThrow()
+                    .getKey();
+        }
         return polling("the ID of member " + member.name())
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(() -> hex(status(member).getAsJsonObject("header").get("member_id")), id -> !id.isEmpty());
     }
 
     /** The cluster's ID as hex. */
-    private String clusterId() {
+    String clusterId() {
         return hex(etcdctl()
                 .json("member", "list")
                 .getAsJsonObject()
@@ -277,7 +290,11 @@ final class EtcdCluster implements AutoCloseable {
 
     /** Adds a learner to the running cluster and starts it. */
     EtcdMember addLearner(String name) {
-        MemberUrls urls = topology.place(name);
+        return addLearner(topology.place(name));
+    }
+
+    EtcdMember addLearner(MemberUrls urls) {
+        String name = urls.name();
         // etcd changes members only when all have been connected for five seconds.
         JsonObject added = polling("addition of member " + name)
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
@@ -291,7 +308,7 @@ final class EtcdCluster implements AutoCloseable {
         // It asks any of them for the members, and gives up if it is not among them.
         polling("news of member " + name + " at all others")
                 .until(() ->
-                        members().stream().allMatch(member -> listed(member).containsKey(id)));
+                        running().stream().allMatch(member -> listed(member).containsKey(id)));
         List<MemberUrls> all =
                 new ArrayList<>(members().stream().map(EtcdMember::urls).toList());
         all.add(urls);

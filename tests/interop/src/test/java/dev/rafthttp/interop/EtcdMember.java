@@ -67,6 +67,11 @@ final class EtcdMember implements AutoCloseable {
         urls = urls.withFrontend(frontend);
     }
 
+    /** Sets the URLs for its next start. */
+    void relocate(MemberUrls moved) {
+        urls = moved;
+    }
+
     /** Starts it again at other URLs; its cluster must have been told. */
     void restartAt(MemberUrls moved) {
         urls = moved;

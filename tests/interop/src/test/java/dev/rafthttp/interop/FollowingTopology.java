@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Relays that follow etcd's membership: one in front of all members on a single host, or one beside each member. Those
@@ -74,7 +75,8 @@ final class FollowingTopology implements Topology {
     @Override
     public void add(MemberUrls member, String id, String clusterId) {
         if (isBeside) {
-            relays.values()
+            relays.values().stream()
+                    .filter(relay -> relay.process().isAlive())
                     .forEach(relay -> relay.putMember(id, member.name(), member.frontend(), "uplink", uplink(member)));
             current.put(member.name(), member);
             startBeside(member, List.of()).awaitReady();
@@ -119,6 +121,16 @@ final class FollowingTopology implements Topology {
     @Override
     public List<Relay> relays() {
         return List.copyOf(relays.values());
+    }
+
+    /** Returns whether each member has its own relay. */
+    boolean isBeside() {
+        return isBeside;
+    }
+
+    /** Returns the relay in front of a member. */
+    Relay relayOf(String member) {
+        return Objects.requireNonNull(relays.get(isBeside ? member : "all"), member);
     }
 
     private URI url(String host, int number) {

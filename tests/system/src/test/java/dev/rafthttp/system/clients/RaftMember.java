@@ -36,10 +36,10 @@ final class RaftMember implements AutoCloseable {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private final String id;
-    private final URI peers = FreeUrls.next();
     private final URI toNode;
     private final URI keys = FreeUrls.next();
     private final Path folder;
+    private URI peers = FreeUrls.next();
     private @Nullable ChildProcess sidecar;
     private @Nullable ChildProcess node;
 
@@ -62,6 +62,11 @@ final class RaftMember implements AutoCloseable {
     /** Where its sidecar listens for the others. */
     URI peers() {
         return peers;
+    }
+
+    /** Sets the peer URL for the next start of its sidecar. */
+    void moveTo(URI url) {
+        peers = url;
     }
 
     /** @param more further options */

@@ -1,0 +1,211 @@
+package dev.rafthttp.testkit;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+
+/**
+ * A seeded sequence of membership changes, outages and restarts that always leaves a quorum running.
+ *
+ * <p>Members and addresses are numbers. A cluster starts with members 1 to 3 at addresses 1 to 3. Member numbers are never reused,
+ * but addresses are.
+ */
+public final class MembershipSequence {
+    /** The initial and smallest lasting size of a cluster. */
+    public static final int FOUNDERS = 3;
+
+    /** Each member costs up to two processes, and tests run on two cores. */
+    private static final int MAX_MEMBERS = 4;
+
+    private static final int ROUNDS = 2;
+    private static final int CHANGES_PER_ROUND = 3;
+    private static final int NOBODY = 0;
+
+    /** The cluster under test. Each method returns when its change is complete. */
+    public interface Cluster {
+        /** Adds a voter and starts it. */
+        void add(int member, int address);
+
+        /** Removes a member, and stops it if it is running. */
+        void remove(int member);
+
+        /** Changes a member's address, and restarts it there if it is running. */
+        void move(int member, int address);
+
+        void transferLeadership(int member);
+
+        /** Kills a member, and any relay or sidecar that serves only this member. */
+        void stop(int member);
+
+        void start(int member);
+
+        /** Kills a member's relay or sidecar, and starts it with the same options. */
+        void restartTransport(int member);
+
+        /** Waits until every running member has applied a new write and all earlier ones. */
+        void awaitConvergence();
+    }
+
+    private record Step(String description, Consumer<Cluster> action) {}
+
+    private final long seed;
+    private final SplittableRandom random;
+    private final List<Step> steps = new ArrayList<>();
+    private final Map<Integer, Integer> addresses = new TreeMap<>();
+    private final Deque<Integer> vacated = new ArrayDeque<>();
+    private int lastMember = FOUNDERS;
+    private int lastAddress = FOUNDERS;
+    private int stopped = NOBODY;
+
+    /** Stays a member throughout a round: a relay catches up only through a relay that it knows (ADR 19). */
+    private int anchor = NOBODY;
+
+    /** The member that this round added or moved last. */
+    private int changed = NOBODY;
+
+    public MembershipSequence(long seed) {
+        this.seed = seed;
+        random = new SplittableRandom(seed);
+        for (int member = 1; member <= FOUNDERS; member++) {
+            addresses.put(member, member);
+        }
+        for (int i = 0; i < ROUNDS; i++) {
+            generateRound();
+        }
+    }
+
+    /** Returns the seeds to run: {@code -Drafthttp.sequences} of them, 2 by default, from {@link Seed} on. */
+    public static LongStream seeds() {
+        long first = Seed.or(1);
+        return LongStream.range(first, first + Long.getLong("rafthttp.sequences", 2));
+    }
+
+    /** Applies the steps, and waits for convergence after each. */
+    public void run(Cluster cluster) {
+        System.out.println(this);
+        for (int i = 0; i < steps.size(); i++) {
+            try {
+                steps.get(i).action().accept(cluster);
+                cluster.awaitConvergence();
+            } catch (RuntimeException | AssertionError e) {
+                throw new AssertionError(
+                        "step %d (%s) failed in %s; repeat with %s"
+                                .formatted(i + 1, steps.get(i).description(), this, Seed.howToRepeat(seed)),
+                        e);
+            }
+        }
+    }
+
+    /** Generates changes that one member misses: always in the first round, and usually in later ones. */
+    private void generateRound() {
+        changed = NOBODY;
+        if (random.nextInt(4) > 0 || steps.isEmpty()) {
+            int member = pick(any -> true);
+            step("stop " + member, cluster -> cluster.stop(member));
+            stopped = member;
+        }
+        anchor = pick(this::isRunning);
+        for (int i = 0; i < CHANGES_PER_ROUND; i++) {
+            generateChange();
+        }
+        if (stopped != NOBODY) {
+            // The hardest case for the stopped member is a leader that it does not know, or knows at another address.
+            if (changed != stopped && addresses.containsKey(changed) && random.nextInt(4) > 0) {
+                transferLeadership(changed);
+            }
+            int member = stopped;
+            step("start " + member, cluster -> cluster.start(member));
+            stopped = NOBODY;
+        }
+    }
+
+    private void generateChange() {
+        switch (random.nextInt(7)) {
+            case 0, 1 -> {
+                if (addresses.size() < MAX_MEMBERS) {
+                    add(freeAddress());
+                } else {
+                    remove(pick(member -> isRunning(member) && isRemovable(member)));
+                }
+            }
+            case 2 -> add(remove(pick(this::isRemovable)));
+            case 3, 4 -> move(pick(any -> true), freeAddress());
+            case 5 -> transferLeadership(pick(this::isRunning));
+            default -> {
+                int member = pick(this::isRunning);
+                step("restart transport of " + member, cluster -> cluster.restartTransport(member));
+            }
+        }
+    }
+
+    private void add(int address) {
+        int member = ++lastMember;
+        vacated.remove(address);
+        addresses.put(member, address);
+        changed = member;
+        step("add " + member + " at " + address, cluster -> cluster.add(member, address));
+    }
+
+    /** Returns the address that the member had. */
+    private int remove(int member) {
+        int address = vacate(member);
+        if (member == stopped) {
+            stopped = NOBODY;
+        }
+        step("remove " + member, cluster -> cluster.remove(member));
+        return address;
+    }
+
+    private void move(int member, int address) {
+        vacate(member);
+        vacated.remove(address);
+        addresses.put(member, address);
+        changed = member;
+        step("move " + member + " to " + address, cluster -> cluster.move(member, address));
+    }
+
+    private void transferLeadership(int member) {
+        step("transfer leadership to " + member, cluster -> cluster.transferLeadership(member));
+    }
+
+    private int vacate(int member) {
+        int address = Objects.requireNonNull(addresses.remove(member));
+        vacated.push(address);
+        return address;
+    }
+
+    private int freeAddress() {
+        return !vacated.isEmpty() && random.nextInt(4) > 0 ? vacated.getFirst() : ++lastAddress;
+    }
+
+    private boolean isRunning(int member) {
+        return member != stopped;
+    }
+
+    private boolean isRemovable(int member) {
+        boolean keepsQuorum = stopped == NOBODY || member == stopped || addresses.size() > FOUNDERS;
+        return keepsQuorum && member != anchor;
+    }
+
+    private int pick(Predicate<Integer> condition) {
+        List<Integer> candidates = addresses.keySet().stream().filter(condition).toList();
+        return candidates.get(random.nextInt(candidates.size()));
+    }
+
+    private void step(String description, Consumer<Cluster> action) {
+        steps.add(new Step(description, action));
+    }
+
+    @Override
+    public String toString() {
+        return "seed " + seed + " " + steps.stream().map(Step::description).toList();
+    }
+}
