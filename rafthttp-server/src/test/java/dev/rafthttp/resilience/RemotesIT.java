@@ -192,11 +192,19 @@ class RemotesIT {
         JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
         JettyRaftTransport leader = startLeader(member(TWO).tls(ca.mutual(directory, "two", "127.0.0.1")), follower);
         assertExchange(leader, follower, Envelope.NO_GROUP);
-        JettyRaftTransport.Builder other = member(TWO).tls(ca.mutual(directory, "other", "localhost")).peerUrls(List.of(URI.create("https://localhost:1")));
+        JettyRaftTransport.Builder other = member(TWO)
+                .tls(ca.mutual(directory, "other", "localhost"))
+                .peerUrls(List.of(URI.create("https://localhost:1")));
 
         JettyRaftTransport impostor = startLeader(other, follower);
 
-        await().until(() -> impostor.status().peers().get(0).lanes().get(Lane.MESSAGE).lastFailure().isPresent());
+        await().until(() -> impostor.status()
+                .peers()
+                .get(0)
+                .lanes()
+                .get(Lane.MESSAGE)
+                .lastFailure()
+                .isPresent());
         assertThat(follower.status().peers().get(0).urls()).isEqualTo(leader.urls());
     }
 

@@ -1,10 +1,9 @@
 package dev.rafthttp.resilience;
 
-import com.google.protobuf.ByteString;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -18,7 +17,6 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -103,7 +101,9 @@ class RepeatedRequestsIT {
     }
 
     private static byte[] request(String headers, byte[] body) {
-        return ByteString.copyFrom(headers, StandardCharsets.ISO_8859_1).concat(ByteString.copyFrom(body)).toByteArray();
+        return ByteString.copyFrom(headers, StandardCharsets.ISO_8859_1)
+                .concat(ByteString.copyFrom(body))
+                .toByteArray();
     }
 
     private void replay(byte[] request) throws IOException {

@@ -76,7 +76,6 @@ final class HttpBatches implements BatchSender.Transport {
         AbortableRequest request = new AbortableRequest(headers.prepare(http.newRequest(url), peer)
                 .method(HttpMethod.POST)
                 .path(Protocol.batchPath(type))
-                
                 .headers(fields -> {
                     fields.put(Protocol.RAFT_TO, peer.id().toString())
                             .put(Protocol.STREAM_ID, id)
@@ -130,7 +129,7 @@ final class HttpBatches implements BatchSender.Transport {
                 ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
                 peer.limitsAnnounced(StreamLimits.parse(response.getHeaders()::get));
                 receiver = response.getHeaders().get(Protocol.INCARNATION);
-                
+
                 outcome.negotiated(agreed);
             }
             try {

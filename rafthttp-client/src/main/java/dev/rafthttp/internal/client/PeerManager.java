@@ -1,7 +1,5 @@
 package dev.rafthttp.internal.client;
 
-import java.util.concurrent.atomic.AtomicInteger;
-
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
@@ -51,6 +49,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,7 +88,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
 
     private boolean receiving = true;
- private final AtomicInteger receiveEpoch = new AtomicInteger();
+    private final AtomicInteger receiveEpoch = new AtomicInteger();
 
     private enum State {
         NEW,
@@ -407,7 +406,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     @Override
     public void stopReceiving() {
         receiveEpoch.incrementAndGet();
-setReceiving(false).forEach(each -> each.peer().stopReceiving());
+        setReceiving(false).forEach(each -> each.peer().stopReceiving());
     }
 
     @Override
@@ -497,9 +496,11 @@ setReceiving(false).forEach(each -> each.peer().stopReceiving());
     }
 
     @Override
- public int receiveEpoch() { return receiveEpoch.get(); }
+    public int receiveEpoch() {
+        return receiveEpoch.get();
+    }
 
-@Override
+    @Override
     public List<URI> advertisedUrls() {
         return advertisedUrls;
     }
@@ -574,7 +575,9 @@ setReceiving(false).forEach(each -> each.peer().stopReceiving());
             }
             introduced.remove(id);
         }
-        remote.close(); environment.received().forget(id); LOG.info("removed idle remote {}", id);
+        remote.close();
+        environment.received().forget(id);
+        LOG.info("removed idle remote {}", id);
     }
 
     @Override

@@ -170,7 +170,7 @@ final class PushStream implements DialledStream, StreamSink {
             hasMemberResponded = true;
         }
         RequestHeaders.learnIncarnation(cluster, peer, response);
-ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
+        ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
         if (response.getStatus() != HttpStatus.OK_200 || closeCause.get() != null) {
             return;
         }
@@ -180,7 +180,7 @@ ResponseErrors.closeUnlessSuccess(cluster, response, HttpStatus.OK_200);
             return;
         }
         ResponseErrors.announcedVersion(response).ifPresent(peer.stats()::versionAnnounced);
-        
+
         isProxied = response.getHeaders().contains(Protocol.PROXIED, "true");
         InterimResponses.proceed(response.getRequest());
         Extensions agreed = offer.retain(token -> response.getHeaders().contains(Protocol.EXTENSIONS, token));

@@ -1,8 +1,5 @@
 package dev.rafthttp.internal.peer;
 
-import java.net.ConnectException;
-import dev.rafthttp.internal.protocol.Protocol;
-
 import dev.rafthttp.Dialect;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
@@ -29,6 +26,7 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
@@ -37,7 +35,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.RefusalResponse;
+import java.net.ConnectException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;

@@ -22,8 +22,7 @@ final class UrlFallback {
     private volatile @Nullable URI active;
 
     /** Returns the URL to dial instead of the configured ones; null if there is none. */
-    @Nullable
-    URI active() {
+    @Nullable URI active() {
         return active;
     }
 

@@ -1,7 +1,5 @@
 package dev.rafthttp.internal.protocol;
 
-import java.util.zip.CRC32C;
-
 import dev.rafthttp.MemberId;
 import dev.rafthttp.spi.StreamType;
 

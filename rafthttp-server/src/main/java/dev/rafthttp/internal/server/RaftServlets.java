@@ -43,8 +43,8 @@ public final class RaftServlets {
         this.guard = new ClusterGuard(environment, registry, ClientTrust.of(environment.config(), tls));
         RequestHistory<Optional<RecordedResponse>> history = new RequestHistory<>(Optional.empty());
         String digest = StreamOrigin.digestOf(registry.instance().toString());
-        UnaryOperator<HttpServlet> atMostOnce =
-                servlet -> new ReplayGuard(servlet, environment, guard, history, () -> digest + "-" + registry.receiveEpoch());
+        UnaryOperator<HttpServlet> atMostOnce = servlet ->
+                new ReplayGuard(servlet, environment, guard, history, () -> digest + "-" + registry.receiveEpoch());
         this.pipeline = atMostOnce.apply(new PipelineServlet(environment, guard));
         this.streams = atMostOnce.apply(new StreamServlet(environment, guard));
         this.snapshots = atMostOnce.apply(new SnapshotServlet(environment, guard, uploads));

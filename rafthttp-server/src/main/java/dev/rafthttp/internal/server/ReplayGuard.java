@@ -1,7 +1,5 @@
 package dev.rafthttp.internal.server;
 
-import java.util.function.Supplier;
-
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -14,6 +12,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -55,7 +54,8 @@ final class ReplayGuard extends HttpServlet {
             servlet.service(request, response);
             return;
         }
-        String current = incarnation.get(); response.setHeader(Protocol.INCARNATION, current);
+        String current = incarnation.get();
+        response.setHeader(Protocol.INCARNATION, current);
         String expected = request.getHeader(Protocol.INCARNATION);
         if (expected != null && !expected.equals(current)) {
             // The previous process may have accepted a copy, and a new Raft node must not receive old messages.

@@ -241,7 +241,8 @@ public class PostFuzzTest {
         return Stubs.of(PeerRegistry.class, (method, given) -> switch (method) {
             case "find" -> Optional.of(KNOWN).filter(peer -> peer.id().equals(given[0]));
             case "isRunning" -> true;
-            case "introduced" -> true; case "receiveEpoch" -> 0;
+            case "introduced" -> true;
+            case "receiveEpoch" -> 0;
             case "instance" -> new UUID(0, 0);
             default -> throw new AssertionError(method);
         });

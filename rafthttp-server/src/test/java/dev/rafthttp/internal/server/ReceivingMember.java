@@ -225,16 +225,21 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     }
 
     @Override
-    public int receiveEpoch() { return 0; }
+    public int receiveEpoch() {
+        return 0;
+    }
 
-@Override
-public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
+    @Override
+    public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
         introduced.put(id, urls.stream().map(URI::toString).collect(Collectors.joining(",")));
         if (joining) {
-            addPeer(id); } return true; }
+            addPeer(id);
+        }
+        return true;
+    }
 
-@Override
-public boolean isRunning() {
+    @Override
+    public boolean isRunning() {
         failIfAsked();
         return running;
     }

@@ -31,7 +31,8 @@ final class LogScan {
 
         private boolean isNoise() {
             return OF_RAFT.matcher(text).find() && level.equals("info")
-                    || NOISE.matcher(message).find();
+                    || NOISE.matcher(message).find()
+                    || IDENTITY_CHECK.matcher(text).find();
         }
 
         @Override
@@ -66,6 +67,10 @@ final class LogScan {
             + "|simple token is not cryptographically signed"
             // 3.6 and newer: a client's request that took more than 300 ms; one port for gRPC and HTTP.
             + "|^request stats$|^Running http and grpc server on single port");
+
+    /** The relay verifies a target by requesting a stream in the member's own name. */
+    private static final Pattern IDENTITY_CHECK = Pattern.compile(
+            "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\"");
 
     /** Up to 3.5 the source file says it, and later the name of the logger. */
     private static final Pattern OF_RAFT = Pattern.compile("\"caller\":\"raft/|\"logger\":\"raft\"");
