@@ -43,7 +43,8 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>A relay beside a member also asks the other relays for their lists and uplinks while an unknown member connects to
- * it. Its own member may have missed the addition of the leader, and can catch up only through that leader.
+ * it. Its own member may have missed the addition of the leader, and can catch up only through that leader. It also asks while
+ * its own member is silent, because that member may have moved.
  *
  * <p>One round follows the other on a thread of its own, which owns the state and blocks. Any thread may read the results.
  */
@@ -55,6 +56,9 @@ final class MembershipWatcher implements AutoCloseable {
 
     /** The other relays are asked in this many rounds after an unknown sender, enough to also confirm a removal. */
     private static final int CONSULT_ROUNDS = 5;
+
+    /** The other relays are also asked once the local member has been silent for this many rounds, longer than a restart. */
+    private static final int SILENT_ROUNDS = 3;
 
     private static final String NEW_CLUSTER = " (a new cluster needs a relay with an empty --state-dir)";
 
@@ -81,6 +85,7 @@ final class MembershipWatcher implements AutoCloseable {
     private @Nullable MemberId unknownSender;
 
     private int consultRounds;
+    private int silentRounds;
 
     private volatile Map<MemberId, ListedMember> listed = Map.of();
     private volatile List<Unrouted> unrouted = List.of();
@@ -154,7 +159,7 @@ final class MembershipWatcher implements AutoCloseable {
     /** Asks all targets, and acts on what they say. */
     private void round() {
         Map<RelayMember, MemberList> lists = askTargets();
-        List<MemberList> ofUnknownRelays = isConsultationDue() ? askOtherRelays(lists) : List.of();
+        List<MemberList> ofUnknownRelays = isConsultationDue(lists.isEmpty()) ? askOtherRelays(lists) : List.of();
         if (!lists.isEmpty()) {
             removeConfirmed(lists);
             Map<MemberId, ListedMember> all = merged(Stream.concat(lists.values().stream(), ofUnknownRelays.stream())
@@ -180,12 +185,13 @@ final class MembershipWatcher implements AutoCloseable {
         }
     }
 
-    private boolean isConsultationDue() {
+    private boolean isConsultationDue(boolean isTargetSilent) {
+        silentRounds = isTargetSilent ? Math.min(silentRounds + 1, SILENT_ROUNDS) : 0;
         reportedUplinks.clear();
         Optional<MemberId> sender = unknownSenders.get();
         consultRounds = sender.isPresent() ? CONSULT_ROUNDS : Math.max(0, consultRounds - 1);
         unknownSender = consultRounds == 0 ? null : sender.orElse(unknownSender);
-        return consultRounds > 0;
+        return consultRounds > 0 || (topology.local().isPresent() && silentRounds == SILENT_ROUNDS);
     }
 
     /**

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,19 @@ class RelaySequencesIT {
     void shouldConvergeWhenMembersChangeAndRestart(long seed, String version, Topology.Form form) {
         try (RelayedCluster cluster = new RelayedCluster(version, form, folder)) {
             new MembershipSequence(seed).run(cluster);
+        }
+    }
+
+    @Test
+    void shouldFindLocalMemberWhenItMovedWhileRelayWasDown() {
+        String version = EtcdRelease.forTests().version();
+        try (RelayedCluster cluster = new RelayedCluster(version, Topology.Form.FOLLOWING_RELAY_EACH, folder)) {
+            cluster.stop(1);
+            cluster.move(1, 4);
+
+            cluster.start(1);
+
+            cluster.awaitConvergence();
         }
     }
 }
