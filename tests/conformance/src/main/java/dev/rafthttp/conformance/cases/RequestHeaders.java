@@ -114,7 +114,8 @@ final class RequestHeaders {
                         "a request for a stream from a member that is not known",
                         "404 `error sender not found`",
                         Checks.responds(
-                                subject -> from(subject, "abc123"),
+                                // With URLs, the sender may be accepted as a remote.
+                                subject -> from(subject, "abc123").without("X-PeerURLs"),
                                 ignored -> Checks.NOTHING,
                                 404,
                                 "error sender not found")),
