@@ -136,7 +136,6 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         }
         try {
             peer.stats().versionAnnounced(checkedVersion(response.getHeaders()));
-            peer.setIncarnation(null);
             granted = true;
         } catch (RaftTransportException e) {
             close(e);

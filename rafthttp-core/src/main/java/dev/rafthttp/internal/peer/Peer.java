@@ -533,7 +533,8 @@ public final class Peer {
 
     /** Returns the peer's last known {@link Protocol#INCARNATION}; null if it is unknown. */
     public @Nullable String incarnation() {
-        return incarnation;
+        // The streams of etcd's dialect do not announce it, so it would be stale after each restart.
+        return dialect == Dialect.PUSH ? incarnation : null;
     }
 
     /** Sets the incarnation for which posts are meant. Null lets any incarnation accept them. */

@@ -573,7 +573,6 @@ final class Network {
         void serve(Socket far, Peer reader) {
             far.ignoreFin();
             far.send(() -> {
-                peer.setIncarnation(null);
                 granted = true;
                 near().pause();
                 turn.thenRun(this::accept);
