@@ -70,9 +70,10 @@ public final class MemberListClient implements AutoCloseable {
      * @param uplinks the uplinks that another relay knows, if it was asked for them
      * @param failure why there is no list
      */
-    public record Reply(URI url, Optional<MemberList> list, Map<MemberId, URI> uplinks, String failure) {
+    public record Reply(
+            URI url, boolean responded, Optional<MemberList> list, Map<MemberId, URI> uplinks, String failure) {
         static Reply failed(URI url, String failure) {
-            return new Reply(url, Optional.empty(), Map.of(), failure);
+            return new Reply(url, false, Optional.empty(), Map.of(), failure);
         }
 
         /** The list, if it is of this cluster. */
@@ -135,7 +136,7 @@ public final class MemberListClient implements AutoCloseable {
                 .thenCompose(reply -> reply.of(cluster)
                         .map(list -> identify(member, list))
                         .orElseGet(() -> CompletableFuture.completedFuture(
-                                reply.list().isPresent() ? Verdict.OTHER_CLUSTER : Verdict.NO_RESPONSE)))
+                                reply.responded() ? Verdict.UNLISTED : Verdict.NO_RESPONSE)))
                 .exceptionally(failure -> Verdict.NO_RESPONSE);
     }
 
@@ -207,11 +208,12 @@ public final class MemberListClient implements AutoCloseable {
     private static Reply reply(URI url, ContentResponse response) {
         String cluster = response.getHeaders().get(Protocol.CLUSTER_ID);
         if (response.getStatus() != HttpStatus.OK_200 || cluster == null) {
-            return Reply.failed(
-                    url, "it responded with " + response.getStatus() + ", and not with the members of a cluster");
+            String failure = "it responded with " + response.getStatus() + ", and not with the members of a cluster";
+            return new Reply(url, true, Optional.empty(), Map.of(), failure);
         }
         return new Reply(
                 url,
+                true,
                 Optional.of(MemberList.parse(ClusterId.parse(cluster), response.getContent())),
                 uplinksIn(response),
                 "");

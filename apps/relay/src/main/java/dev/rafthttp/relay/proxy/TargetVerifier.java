@@ -27,11 +27,11 @@ public final class TargetVerifier {
     public enum Verdict {
         /** It is the member. */
         MATCH,
-        /** It belongs to another cluster, and so rejects the messages itself. */
-        OTHER_CLUSTER,
+        /** It responds without this cluster's member list, which any other etcd member of the cluster would serve. */
+        UNLISTED,
         /** It is another member of this cluster. */
         MISMATCH,
-        /** It did not respond as a member does. */
+        /** It did not respond. */
         NO_RESPONSE
     }
 
