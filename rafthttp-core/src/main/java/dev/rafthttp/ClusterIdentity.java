@@ -1,5 +1,6 @@
 package dev.rafthttp;
 
+import dev.rafthttp.internal.net.PeerUrls;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -4,20 +4,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The transport's errors, with one subclass per cause. Messages name the peer, the limit and the wrong value. */
-public abstract sealed class RaftTransportException extends RuntimeException
-        permits RemovedMemberException,
-                ClusterMismatchException,
-                IncompatibleVersionException,
-                FrameTooLargeException,
-                MemoryLimitException,
-                CorruptFrameException,
-                PeerUnreachableException {
+public abstract class RaftTransportException extends RuntimeException {
 
-    RaftTransportException(String message) {
+    protected RaftTransportException(String message) {
         super(message);
     }
 
-    RaftTransportException(String message, @Nullable Throwable cause) {
+    protected RaftTransportException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
 

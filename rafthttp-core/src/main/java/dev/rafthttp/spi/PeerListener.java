@@ -1,11 +1,14 @@
 package dev.rafthttp.spi;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.relay.Reopening;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Optional;
 import java.util.function.Supplier;

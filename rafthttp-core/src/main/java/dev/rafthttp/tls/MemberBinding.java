@@ -1,7 +1,7 @@
 package dev.rafthttp.tls;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.CertificateNames;
 import java.net.URI;
 import java.security.cert.X509Certificate;

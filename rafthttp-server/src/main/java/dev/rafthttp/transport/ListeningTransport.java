@@ -1,10 +1,10 @@
 package dev.rafthttp.transport;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.PeerUrls;
-import dev.rafthttp.eventloop.EventLoop;
 import dev.rafthttp.internal.client.PeerManager;
+import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.server.RaftHttpServer;
 import dev.rafthttp.internal.server.RaftServlets;
 import dev.rafthttp.internal.server.TransportInternals;

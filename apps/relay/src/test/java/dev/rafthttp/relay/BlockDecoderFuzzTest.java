@@ -2,12 +2,12 @@ package dev.rafthttp.relay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;

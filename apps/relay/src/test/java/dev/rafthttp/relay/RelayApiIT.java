@@ -14,7 +14,7 @@ import dev.rafthttp.relay.fixture.RawConnection;
 import dev.rafthttp.relay.fixture.Relays;
 import dev.rafthttp.relay.fixture.ScriptedOrigin;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.internal.TokenFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;

@@ -1,11 +1,13 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.messages.NodeAttachment;
 import dev.rafthttp.sidecar.messages.NodeInbox;
@@ -13,8 +15,6 @@ import dev.rafthttp.sidecar.messages.NodePath;
 import dev.rafthttp.sidecar.messages.ReceivedSnapshot;
 import dev.rafthttp.sidecar.messages.SuspensionDetector;
 import dev.rafthttp.sidecar.snapshots.IncomingSnapshots;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.relay.StreamControl;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -13,7 +14,6 @@ import dev.rafthttp.sidecar.messages.DropReports;
 import dev.rafthttp.sidecar.messages.NodeEvents;
 import dev.rafthttp.sidecar.messages.SendFailures;
 import dev.rafthttp.sidecar.messages.UnsentMessages;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Set;

@@ -10,7 +10,7 @@ import dev.rafthttp.admin.config.Storage;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

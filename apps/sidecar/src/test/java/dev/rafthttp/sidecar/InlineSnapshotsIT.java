@@ -14,7 +14,7 @@ import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.io.BufferedReader;

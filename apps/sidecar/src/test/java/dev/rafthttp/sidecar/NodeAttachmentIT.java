@@ -17,7 +17,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecar.peers.NodePeer;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;

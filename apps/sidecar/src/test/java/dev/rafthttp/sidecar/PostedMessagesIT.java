@@ -10,7 +10,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.testkit.GeneratedData;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;

@@ -17,7 +17,7 @@ import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
 import dev.rafthttp.sidecarclient.SidecarClient;
 import dev.rafthttp.sidecarclient.SnapshotEvent;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.internal.TokenFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.tls.TlsContexts;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.testkit.LogLines;
 import dev.rafthttp.tls.PeerTls;
 import java.io.DataInputStream;

@@ -7,7 +7,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.support.RateLimitedLogger;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;

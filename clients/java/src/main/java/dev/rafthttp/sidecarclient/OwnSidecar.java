@@ -2,7 +2,7 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import org.eclipse.jetty.client.ContentResponse;
 import org.eclipse.jetty.http.HttpMethod;

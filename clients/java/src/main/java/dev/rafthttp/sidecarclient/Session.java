@@ -2,7 +2,7 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,8 +2,8 @@ package dev.rafthttp.sidecarclient;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
-import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.io.OutputStream;

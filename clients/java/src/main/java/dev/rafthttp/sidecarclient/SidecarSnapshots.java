@@ -5,7 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.SnapshotMetadata;
-import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;

@@ -11,7 +11,7 @@ import dev.rafthttp.fixture.RecordingCallback.SnapshotReport;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.fixture.ScriptedSidecar;
-import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

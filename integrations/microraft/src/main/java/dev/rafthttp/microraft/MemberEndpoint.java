@@ -1,7 +1,7 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUrls;
+import dev.rafthttp.internal.net.PeerUrls;
 import io.microraft.RaftEndpoint;
 import java.net.URI;
 import java.util.ArrayList;

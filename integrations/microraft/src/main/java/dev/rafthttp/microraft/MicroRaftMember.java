@@ -1,7 +1,7 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.transport.JettyRaftTransport;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;

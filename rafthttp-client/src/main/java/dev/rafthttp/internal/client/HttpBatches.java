@@ -1,10 +1,11 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Checksums;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchSender;
@@ -15,7 +16,6 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Buffers;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.StreamType;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.protocol.Protocol;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;

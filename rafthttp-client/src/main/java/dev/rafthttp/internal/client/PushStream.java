@@ -2,8 +2,9 @@ package dev.rafthttp.internal.client;
 
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.peer.DialledStream;
@@ -16,7 +17,6 @@ import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.StreamType;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;

@@ -6,13 +6,13 @@ import static dev.rafthttp.internal.client.Transports.REMOTE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.rafthttp.ClusterMismatchException;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.Direction;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.spi.relay.StreamCoupler;
+import dev.rafthttp.internal.relay.StreamCoupler;
 import java.time.Duration;
 import java.util.List;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;

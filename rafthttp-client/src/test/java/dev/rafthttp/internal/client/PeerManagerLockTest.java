@@ -6,11 +6,11 @@ import static dev.rafthttp.internal.client.Transports.config;
 import static dev.rafthttp.internal.client.Transports.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.client;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.spi.Direction;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.ClusterMismatchException;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.IncompatibleVersionException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
 import java.net.URI;

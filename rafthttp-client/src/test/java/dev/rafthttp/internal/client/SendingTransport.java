@@ -5,8 +5,8 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.spi.TransportListener;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import java.util.List;
 
 /** A transport without a server: a manager that starts and closes its own runtime. */

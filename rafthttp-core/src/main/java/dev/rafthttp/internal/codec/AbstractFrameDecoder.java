@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
@@ -242,7 +242,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
      * Counts the memory that a part of the frame is about to take.
      *
      * @throws FrameTooLargeException if the frame would then be above its limit
-     * @throws dev.rafthttp.MemoryLimitException if everything that is being received would then be above its limit
+     * @throws dev.rafthttp.internal.error.MemoryLimitException if everything that is being received would then be above its limit
      */
     final void becomes(long bytes) {
         decodedBytes += bytes;

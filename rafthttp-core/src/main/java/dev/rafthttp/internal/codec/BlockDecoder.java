@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.codec;
 
-import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.codec.BlockHeader.Kind;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;

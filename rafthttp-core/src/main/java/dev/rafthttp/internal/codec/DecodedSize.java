@@ -10,7 +10,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
-import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.raftpb.ConfState;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;

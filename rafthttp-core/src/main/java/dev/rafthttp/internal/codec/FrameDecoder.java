@@ -19,10 +19,10 @@ public interface FrameDecoder extends AutoCloseable {
      *
      * <p>After any exception, also one from {@code out}, the decoder must not be used again.
      *
-     * @throws dev.rafthttp.FrameTooLargeException if a length is above the limit, as soon as the length has
+     * @throws dev.rafthttp.internal.error.FrameTooLargeException if a length is above the limit, as soon as the length has
      *     arrived; or if a message would take too much memory, before it is decoded
-     * @throws dev.rafthttp.MemoryLimitException if the budget applies backpressure for what is collected or decoded
-     * @throws dev.rafthttp.CorruptFrameException if the bytes are not a frame. If the frame's type is unknown,
+     * @throws dev.rafthttp.internal.error.MemoryLimitException if the budget applies backpressure for what is collected or decoded
+     * @throws dev.rafthttp.internal.error.CorruptFrameException if the bytes are not a frame. If the frame's type is unknown,
      *     the exception's offset is that of the type. Otherwise it is where the protobuf parser stopped: within the
      *     wrong field, or right behind it
      */

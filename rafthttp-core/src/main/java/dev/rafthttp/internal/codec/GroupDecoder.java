@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.codec;
 
-import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

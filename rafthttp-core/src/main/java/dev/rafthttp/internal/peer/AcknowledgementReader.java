@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 

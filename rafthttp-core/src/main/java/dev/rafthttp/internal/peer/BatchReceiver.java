@@ -1,11 +1,11 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.relay.Reopening;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.Reopening;
 import java.nio.ByteBuffer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

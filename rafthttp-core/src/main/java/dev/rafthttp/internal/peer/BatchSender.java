@@ -1,15 +1,15 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Iterator;

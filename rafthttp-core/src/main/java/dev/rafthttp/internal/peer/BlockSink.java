@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.FatalErrors;
 import java.io.IOException;

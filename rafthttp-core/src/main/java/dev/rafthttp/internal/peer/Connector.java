@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.StreamType;
 import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -16,7 +16,7 @@ final class DeliveryPermit {
      * Takes the permit. If it is not free, the stream is {@linkplain StreamReceiver#resume resumed} when it is.
      *
      * @return whether the permit was free
-     * @throws dev.rafthttp.PeerUnreachableException if the stream has been closed
+     * @throws dev.rafthttp.internal.error.PeerUnreachableException if the stream has been closed
      */
     synchronized boolean take(StreamReceiver stream) {
         // Checked within the lock, so that a stream that was replaced never takes the place of the newer one.

@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamControl;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

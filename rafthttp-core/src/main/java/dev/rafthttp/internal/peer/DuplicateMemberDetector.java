@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.Direction;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

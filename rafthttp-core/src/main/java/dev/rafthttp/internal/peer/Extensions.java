@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Checksums;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.spi.Compression;
-import dev.rafthttp.spi.StreamType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.GroupFrames;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
-import dev.rafthttp.spi.StreamType;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

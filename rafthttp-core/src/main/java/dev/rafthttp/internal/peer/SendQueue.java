@@ -5,7 +5,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.support.FairQueue;
+import dev.rafthttp.internal.queue.FairQueue;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 
 /**

@@ -1,12 +1,13 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
@@ -14,7 +15,6 @@ import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Stages;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;

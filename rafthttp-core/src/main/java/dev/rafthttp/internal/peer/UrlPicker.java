@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.PeerUrls;
+import dev.rafthttp.internal.net.PeerUrls;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.support.LimitedExecutor;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.protocol;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.StreamType;
 
 /** The names on the wire: paths and headers. {@link Refusal} has the statuses and bodies of errors. */
 public final class Protocol {

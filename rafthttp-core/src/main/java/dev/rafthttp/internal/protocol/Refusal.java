@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.protocol;
 
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.ClusterMismatchException;
 import dev.rafthttp.DropReason;
-import dev.rafthttp.IncompatibleVersionException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.IncompatibleVersionException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
@@ -101,9 +101,9 @@ public enum Refusal {
         OTHER_MEMBER,
         /** {@link IncompatibleVersionException}: the peer opens such streams itself. */
         OTHER_DIALECT,
-        /** {@link dev.rafthttp.FrameTooLargeException}. */
+        /** {@link dev.rafthttp.internal.error.FrameTooLargeException}. */
         TOO_LARGE,
-        /** {@link dev.rafthttp.PeerUnreachableException}: everything else. */
+        /** {@link dev.rafthttp.internal.error.PeerUnreachableException}: everything else. */
         UNREACHABLE
     }
 

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;

@@ -1,13 +1,13 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.support.Messages;
 import java.io.IOException;
 
 /** Decodes the message that comes with snapshot data. */

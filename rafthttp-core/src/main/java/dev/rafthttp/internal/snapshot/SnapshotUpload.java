@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.snapshot;
 
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
@@ -19,6 +19,7 @@ import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.Scheduler;
@@ -26,7 +27,6 @@ import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.Compression;
-import dev.rafthttp.support.LimitedExecutor;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashSet;
 import java.util.List;

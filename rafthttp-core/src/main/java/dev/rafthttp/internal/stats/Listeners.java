@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.stats;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -7,7 +8,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.ArrayList;

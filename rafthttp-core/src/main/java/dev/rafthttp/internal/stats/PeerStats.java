@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.stats;
 
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
@@ -14,17 +15,16 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.relay.RefusalResponse;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.RefusalResponse;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.stats;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
 import dev.rafthttp.internal.util.Clock;
-import dev.rafthttp.spi.Direction;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;

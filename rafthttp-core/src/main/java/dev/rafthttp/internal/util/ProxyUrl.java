@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.util;
 
-import dev.rafthttp.PeerUrls;
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.net.UrlHost;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

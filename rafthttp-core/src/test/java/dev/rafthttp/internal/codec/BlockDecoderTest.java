@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Seed;

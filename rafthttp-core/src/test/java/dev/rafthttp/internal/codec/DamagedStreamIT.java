@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.fixture.RandomMessages;
 import dev.rafthttp.fixture.RandomReplication;
 import dev.rafthttp.internal.codec.RecordingSink.Frame;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Seed;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.CorruptFrameException;
+import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Jvm;
 import java.nio.ByteBuffer;

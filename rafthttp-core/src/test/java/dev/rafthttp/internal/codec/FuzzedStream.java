@@ -2,13 +2,13 @@ package dev.rafthttp.internal.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.codec.RecordingSink.Frame;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.RandomChunks;
 import java.nio.ByteBuffer;

@@ -2,11 +2,11 @@ package dev.rafthttp.internal.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.MemoryLimitException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -2,13 +2,13 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

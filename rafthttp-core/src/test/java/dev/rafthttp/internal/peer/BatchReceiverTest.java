@@ -3,12 +3,12 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

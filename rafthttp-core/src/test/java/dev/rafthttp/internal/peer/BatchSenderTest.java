@@ -4,14 +4,14 @@ import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static dev.rafthttp.fixture.TestMessages.proposal;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.StreamType;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.StreamType;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;

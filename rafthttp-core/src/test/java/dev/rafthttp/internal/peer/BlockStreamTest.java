@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.Encoding;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,10 +2,10 @@ package dev.rafthttp.internal.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.peer.DuplicateMemberDetector.Slot;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
@@ -14,7 +15,6 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

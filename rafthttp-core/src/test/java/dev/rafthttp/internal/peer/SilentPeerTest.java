@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedSink;
-import dev.rafthttp.spi.StreamType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

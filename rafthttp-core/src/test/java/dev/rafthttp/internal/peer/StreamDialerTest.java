@@ -4,12 +4,12 @@ import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Lane;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Connector.Passage;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.RefusalResponse;
 import dev.rafthttp.testkit.LogLines;
 import java.net.URI;
 import java.time.Duration;

@@ -9,14 +9,14 @@ import static dev.rafthttp.internal.peer.PeerBench.msgAppFrames;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.Lane;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.StreamType;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.ProbeStatus;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.time.Duration;

@@ -6,12 +6,12 @@ import static dev.rafthttp.internal.peer.WriterBench.assertWritten;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.time.Duration;

@@ -7,9 +7,9 @@ import static dev.rafthttp.internal.peer.WriterBench.framesIn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.fixture.RecordingStats.Drop;
 import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.StreamType;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUrls;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
 import java.net.URI;

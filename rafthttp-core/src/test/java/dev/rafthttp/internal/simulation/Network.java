@@ -1,10 +1,11 @@
 package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.AckWriter;
 import dev.rafthttp.internal.peer.AcknowledgementReader;
 import dev.rafthttp.internal.peer.Batch;
@@ -21,9 +22,8 @@ import dev.rafthttp.internal.peer.Poster;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.relay.Reopening;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.spi.TransportListener;
 import java.io.EOFException;
 import java.io.IOException;

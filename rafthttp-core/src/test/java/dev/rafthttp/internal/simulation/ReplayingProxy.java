@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.simulation;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.spi.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.RefusalResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

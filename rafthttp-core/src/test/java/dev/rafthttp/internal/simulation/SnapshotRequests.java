@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.simulation;
 
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.RequestHistory;
 import dev.rafthttp.internal.peer.SnapshotDelivery;

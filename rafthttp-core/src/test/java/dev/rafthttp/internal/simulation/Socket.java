@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.simulation;
 
-import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.peer.StreamSink;

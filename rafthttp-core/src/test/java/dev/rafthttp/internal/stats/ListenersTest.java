@@ -2,13 +2,13 @@ package dev.rafthttp.internal.stats;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingListener;
 import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.testkit.LogLines;

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.util;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.UnknownHostException;

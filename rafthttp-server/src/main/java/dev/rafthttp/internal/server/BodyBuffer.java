@@ -59,7 +59,7 @@ final class BodyBuffer {
      *
      * @throws IOException if the body arrives too slowly
      * @throws RefusedException if it is above the limit
-     * @throws dev.rafthttp.MemoryLimitException if the budget has no room for it now
+     * @throws dev.rafthttp.internal.error.MemoryLimitException if the budget has no room for it now
      */
     void add(ByteBuffer arrived) throws IOException, RefusedException {
         pace.arrived(arrived.remaining());

@@ -1,17 +1,17 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.AckWriter;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
+import dev.rafthttp.internal.relay.Reopening;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.spi.StreamType;
 import jakarta.servlet.AsyncContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
-import dev.rafthttp.support.LimitedExecutor;
+import dev.rafthttp.internal.util.LimitedExecutor;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.eventloop.EventLoop;
-import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;

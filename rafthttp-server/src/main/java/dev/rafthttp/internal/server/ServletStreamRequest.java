@@ -1,8 +1,10 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.Direction;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.DialNumber;
@@ -13,9 +15,7 @@ import dev.rafthttp.internal.peer.StreamLimits;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal.Asked;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

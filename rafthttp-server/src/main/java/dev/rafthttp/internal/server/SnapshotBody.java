@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.jetty.MinDataRate;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotMessages;

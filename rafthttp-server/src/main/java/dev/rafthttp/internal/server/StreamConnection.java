@@ -1,12 +1,12 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.StreamType;
 import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;

@@ -1,10 +1,12 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.Dialect;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.Direction;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.Extensions;
@@ -13,8 +15,6 @@ import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.http.HttpServlet;
 import jakarta.servlet.http.HttpServletRequest;

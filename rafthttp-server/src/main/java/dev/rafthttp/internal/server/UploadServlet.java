@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;

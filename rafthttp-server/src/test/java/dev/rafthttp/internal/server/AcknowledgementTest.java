@@ -2,11 +2,11 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.StreamType;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.time.Duration;

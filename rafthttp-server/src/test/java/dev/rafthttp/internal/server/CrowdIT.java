@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

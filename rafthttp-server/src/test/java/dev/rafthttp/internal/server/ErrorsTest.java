@@ -3,12 +3,12 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestReceiver;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.StreamType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

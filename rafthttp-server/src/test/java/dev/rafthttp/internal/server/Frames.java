@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.server;
 
 import com.google.protobuf.UnknownFieldSet;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
@@ -8,7 +9,6 @@ import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.StreamType;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 

@@ -6,15 +6,15 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.eventloop.EventLoop;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import dev.rafthttp.testkit.FreeUrls;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

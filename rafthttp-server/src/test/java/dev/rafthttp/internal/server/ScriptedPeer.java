@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.spi.StreamType;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;

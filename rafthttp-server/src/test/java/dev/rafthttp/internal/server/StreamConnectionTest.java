@@ -2,8 +2,8 @@ package dev.rafthttp.internal.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Lane;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.testkit.LogLines;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

@@ -16,7 +16,7 @@ import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.io.DataInputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;

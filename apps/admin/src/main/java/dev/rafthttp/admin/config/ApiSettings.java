@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.config;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
+import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.PeerUrls;
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.net.UrlHost;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;

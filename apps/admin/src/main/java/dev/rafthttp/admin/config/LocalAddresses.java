@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.config;
 
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;

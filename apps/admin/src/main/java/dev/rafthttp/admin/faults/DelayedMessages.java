@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.faults;
 
+import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.support.Messages;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;

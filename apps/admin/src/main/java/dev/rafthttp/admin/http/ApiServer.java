@@ -1,11 +1,11 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.ApiSettings;
-import dev.rafthttp.eventloop.EventLoopConnector;
-import dev.rafthttp.sidecarclient.protocol.SidecarAddress;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
-import dev.rafthttp.support.LimitedExecutor;
+import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.util.LimitedExecutor;
+import dev.rafthttp.sidecarclient.internal.SidecarAddress;
+import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.http;
 
+import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.support.Errors;
-import dev.rafthttp.support.RateLimitedLogger;
-import dev.rafthttp.support.TlsContexts;
 import dev.rafthttp.tls.PeerTls;
 import java.io.Closeable;
 import javax.net.ssl.SSLContext;

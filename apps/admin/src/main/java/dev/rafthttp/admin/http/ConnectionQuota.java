@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.support.RateLimitedLogger;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.http;
 
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import java.net.URI;
 import java.util.Locale;
 import java.util.Set;

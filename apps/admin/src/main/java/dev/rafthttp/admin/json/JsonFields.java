@@ -2,7 +2,7 @@ package dev.rafthttp.admin.json;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.rafthttp.PeerUrls;
+import dev.rafthttp.internal.net.PeerUrls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import com.google.protobuf.util.JsonFormat;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.regex.Matcher;

@@ -1,12 +1,12 @@
 package dev.rafthttp.admin.raft;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.spi.Direction;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.relay.Reopening;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.spi.StreamType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

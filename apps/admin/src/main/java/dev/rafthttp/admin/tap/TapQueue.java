@@ -2,7 +2,7 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.support.Messages;
+import dev.rafthttp.internal.protocol.Messages;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.fixture.TestCa;
-import dev.rafthttp.sidecarclient.protocol.SidecarHttp;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
-import dev.rafthttp.support.TlsContexts;
+import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.sidecarclient.internal.SidecarHttp;
+import dev.rafthttp.sidecarclient.internal.TokenFile;
+import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.tls.TlsVersion;

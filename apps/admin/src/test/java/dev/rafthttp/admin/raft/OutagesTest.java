@@ -3,12 +3,12 @@ package dev.rafthttp.admin.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.raft.RaftStatus.Outage;
-import dev.rafthttp.spi.Direction;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.StreamType;
 import java.io.EOFException;
 import java.util.List;
 import java.util.Optional;

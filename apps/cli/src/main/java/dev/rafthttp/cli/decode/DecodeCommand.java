@@ -1,15 +1,15 @@
 package dev.rafthttp.cli.decode;
 
-import dev.rafthttp.CorruptFrameException;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.capture.CaptureDecoder;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Examples;
 import dev.rafthttp.cli.options.LogOptions;
 import dev.rafthttp.cli.options.OptionException;
+import dev.rafthttp.internal.capture.CaptureDecoder;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.spi.Compression;
-import dev.rafthttp.spi.StreamType;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
 import java.io.InputStream;

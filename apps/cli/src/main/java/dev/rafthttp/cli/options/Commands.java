@@ -1,9 +1,9 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.PeerUrls;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Terminal;
 import dev.rafthttp.admin.config.Version;
+import dev.rafthttp.internal.net.PeerUrls;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.options;
 
-import dev.rafthttp.PeerUrls;
+import dev.rafthttp.internal.net.PeerUrls;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

@@ -4,10 +4,10 @@ import static dev.rafthttp.cli.options.OptionException.excludes;
 import static dev.rafthttp.cli.options.OptionException.requires;
 
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.tls.AllowedPeers;
 import dev.rafthttp.tls.MemberBinding;
 import dev.rafthttp.tls.PeerTls;
-import dev.rafthttp.tls.TlsFileException;
 import dev.rafthttp.tls.TlsVersion;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.net.URI;

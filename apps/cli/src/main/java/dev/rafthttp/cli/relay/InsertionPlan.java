@@ -1,6 +1,6 @@
 package dev.rafthttp.cli.relay;
 
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.discovery.MemberList;

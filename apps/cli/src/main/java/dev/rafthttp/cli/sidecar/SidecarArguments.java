@@ -27,7 +27,7 @@ import dev.rafthttp.sidecar.SidecarOptions;
 import dev.rafthttp.sidecar.messages.MemberNames;
 import dev.rafthttp.sidecar.peers.NodePeer;
 import dev.rafthttp.sidecar.snapshots.SourceDirectory;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
 import java.nio.file.Path;

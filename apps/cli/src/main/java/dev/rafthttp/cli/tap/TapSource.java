@@ -2,8 +2,8 @@ package dev.rafthttp.cli.tap;
 
 import dev.rafthttp.cli.options.Converters;
 import dev.rafthttp.cli.options.Section;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.sidecarclient.internal.TokenFile;
+import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import java.net.URI;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.discovery;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Collections;

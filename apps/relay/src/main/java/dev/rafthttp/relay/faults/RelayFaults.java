@@ -1,16 +1,16 @@
 package dev.rafthttp.relay.faults;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.traffic.Traffic;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamControl;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

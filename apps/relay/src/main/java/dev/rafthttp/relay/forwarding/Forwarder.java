@@ -1,15 +1,15 @@
 package dev.rafthttp.relay.forwarding;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.client.connector.ClientTls;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.relay.threads.RelayThreads;
-import dev.rafthttp.support.RateLimitedLogger;
 import java.io.ByteArrayOutputStream;
 import java.net.SocketTimeoutException;
 import java.net.URI;

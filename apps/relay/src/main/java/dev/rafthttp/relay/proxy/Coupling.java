@@ -1,9 +1,9 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

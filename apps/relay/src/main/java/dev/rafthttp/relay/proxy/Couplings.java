@@ -1,18 +1,18 @@
 package dev.rafthttp.relay.proxy;
 
-import dev.rafthttp.ClusterMismatchException;
+import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.spi.Direction;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.relay.PostForwarder;
+import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.relay.StreamCoupler;
+import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.PostForwarder;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.http.CannotListenException;
-import dev.rafthttp.eventloop.EventLoop;
-import dev.rafthttp.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.PlainErrors;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
 import dev.rafthttp.internal.tls.TlsReloader;

@@ -1,7 +1,7 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.spi.StreamType;
+import dev.rafthttp.StreamType;
 
 /** One lane of one direction: what a stream between two members is for. */
 record Link(MemberId from, MemberId to, StreamType type) {

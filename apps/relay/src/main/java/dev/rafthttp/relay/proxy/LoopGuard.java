@@ -3,7 +3,7 @@ package dev.rafthttp.relay.proxy;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.internal.protocol.Protocol;
-import dev.rafthttp.support.RateLimitedLogger;
+import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;

@@ -1,21 +1,21 @@
 package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.http.CannotListenException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.spi.relay.RefusalResponse;
-import dev.rafthttp.spi.relay.StreamControl;
 import dev.rafthttp.transport.ReceiveBudget;
 import java.io.IOException;
 import java.net.InetSocketAddress;

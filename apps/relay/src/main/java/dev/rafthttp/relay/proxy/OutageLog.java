@@ -2,8 +2,8 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.util.LogLimiter;
-import dev.rafthttp.spi.StreamType;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

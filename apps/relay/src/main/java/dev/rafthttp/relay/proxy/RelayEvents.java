@@ -1,11 +1,11 @@
 package dev.rafthttp.relay.proxy;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.admin.events.Coalescer;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.net.URI;

@@ -1,5 +1,6 @@
 package dev.rafthttp.relay.traffic;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -7,7 +8,6 @@ import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;
 import java.util.Comparator;

@@ -3,13 +3,13 @@ package dev.rafthttp.relay.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.spi.Reopening;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

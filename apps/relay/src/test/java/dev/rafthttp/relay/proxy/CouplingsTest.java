@@ -2,20 +2,20 @@ package dev.rafthttp.relay.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.PeerUnreachableException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.relay.PostForwarder;
+import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.relay.StreamCoupler;
+import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.PostForwarder;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.spi.relay.StreamCoupler;
-import dev.rafthttp.spi.relay.StreamCoupler.StreamRequest;
 import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

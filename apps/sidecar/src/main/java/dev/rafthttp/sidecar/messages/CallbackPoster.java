@@ -1,15 +1,15 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.UrlHost;
 import dev.rafthttp.admin.http.Json;
-import dev.rafthttp.sidecarclient.protocol.LocalConnector;
-import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
-import dev.rafthttp.sidecarclient.protocol.TokenFile;
-import dev.rafthttp.sidecarclient.protocol.TrustedCa;
+import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.sidecarclient.internal.LocalConnector;
+import dev.rafthttp.sidecarclient.internal.NodeFrameEncoder;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.TokenFile;
+import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import dev.rafthttp.support.Errors;
-import dev.rafthttp.support.RateLimitedLogger;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.sidecarclient.protocol.NodeFrameEncoder;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrameEncoder;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

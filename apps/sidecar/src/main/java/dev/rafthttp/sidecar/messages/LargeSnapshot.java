@@ -1,8 +1,8 @@
 package dev.rafthttp.sidecar.messages;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamControl;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,14 +1,14 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.Message;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.StreamType;
-import dev.rafthttp.spi.relay.StreamControl;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -2,8 +2,8 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.ConnectionWatch;
-import dev.rafthttp.eventloop.EventLoop;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.net.SocketAddress;

@@ -1,9 +1,9 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.FrameTooLargeException;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

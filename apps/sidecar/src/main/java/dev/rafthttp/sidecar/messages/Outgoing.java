@@ -1,5 +1,6 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -11,13 +12,12 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.peers.Peers;
-import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
-import dev.rafthttp.spi.Direction;
-import dev.rafthttp.spi.relay.StreamControl;
-import dev.rafthttp.support.Messages;
+import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;

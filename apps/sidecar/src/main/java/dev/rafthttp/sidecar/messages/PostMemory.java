@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.messages;
 
-import dev.rafthttp.MemoryLimitException;
-import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 
 /** The heap that all posts of the node may use together while they are read. Thread-safe. */
 final class PostMemory {

@@ -2,15 +2,15 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.HeapLimits;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;

@@ -9,7 +9,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.Snapshot;
-import dev.rafthttp.sidecarclient.protocol.NodeFrames;
+import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,7 +3,7 @@ package dev.rafthttp.sidecar.snapshots;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.sidecar.messages.ReceivedSnapshot;
-import dev.rafthttp.spi.relay.InlineSnapshotReceiver;
+import dev.rafthttp.spi.InlineSnapshotReceiver;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

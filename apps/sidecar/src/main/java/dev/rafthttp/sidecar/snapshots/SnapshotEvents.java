@@ -1,6 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
+import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
@@ -9,7 +10,6 @@ import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.sidecar.messages.NodeEvents;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.PeerListener;
 import dev.rafthttp.spi.TransportListener;

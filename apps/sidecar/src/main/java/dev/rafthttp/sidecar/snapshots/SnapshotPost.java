@@ -1,11 +1,8 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import com.google.gson.JsonObject;
-import dev.rafthttp.CorruptFrameException;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.FrameTooLargeException;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.MemoryLimitException;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.http.BodyType;
 import dev.rafthttp.admin.http.Json;
@@ -13,10 +10,13 @@ import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.Rejections;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.messages.FrameBatch;
 import dev.rafthttp.sidecar.messages.Outgoing;
-import dev.rafthttp.sidecarclient.protocol.NodeFrameDecoder;
+import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;

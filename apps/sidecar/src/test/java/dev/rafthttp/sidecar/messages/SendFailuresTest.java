@@ -2,6 +2,7 @@ package dev.rafthttp.sidecar.messages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -9,7 +10,6 @@ import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import java.util.List;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package dev.rafthttp.metrics.export;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
@@ -8,10 +9,9 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotProgress.RetryReason;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
-import dev.rafthttp.spi.StreamType;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,11 +2,11 @@ package dev.rafthttp.metrics.export;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.MessageType;
-import dev.rafthttp.spi.Direction;
 import dev.rafthttp.spi.PeerListener;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import java.net.URI;
 import org.eclipse.jetty.client.Connection;
 import org.eclipse.jetty.client.Destination;

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.PeerUnreachableException;
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.ProxyUrl;
 import java.net.URI;

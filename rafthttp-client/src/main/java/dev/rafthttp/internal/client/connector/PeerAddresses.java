@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.client.connector;
 
-import dev.rafthttp.UrlHost;
+import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.Failures;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server.connector;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.eventloop.EventLoop;
-import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.jetty.TrustSweep;
 import dev.rafthttp.internal.tls.TlsReloader;
 import java.io.IOException;

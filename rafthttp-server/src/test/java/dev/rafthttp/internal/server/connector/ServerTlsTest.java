@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.eventloop.EventLoop;
-import dev.rafthttp.eventloop.EventLoopConnector;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.eventloop.EventLoopConnector;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.testkit.LogLines;

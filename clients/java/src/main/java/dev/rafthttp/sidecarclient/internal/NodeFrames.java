@@ -1,0 +1,111 @@
+package dev.rafthttp.sidecarclient.internal;
+
+import com.google.protobuf.CodedOutputStream;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+
+/**
+ * The frames between a node and its sidecar: a big-endian u64 length and a message, optionally after prefixes. Each
+ * prefix starts with eight ASCII characters, which cannot be mistaken for a length.
+ *
+ * <pre>
+ * "SEPARATE" u64 size               the MsgSnap has separate data; sidecar to node, before any other prefix
+ * "ENVELOPE" u64 group, u64 member  the message belongs to a group
+ * "OVERFLOW" u64 group, u64 member  a frame of its own: the node dropped received messages; node to sidecar
+ * </pre>
+ */
+public final class NodeFrames {
+    /** A larger MsgSnap is sent as an upload, and should not share a request with heartbeats. */
+    public static final int LARGE_BYTES = 512 << 10;
+
+    static final long ENVELOPE = marker("ENVELOPE");
+    static final long SEPARATE = marker("SEPARATE");
+    static final long OVERFLOW = marker("OVERFLOW");
+
+    private static final int HEADER_BYTES = 3 * Long.BYTES;
+
+    private NodeFrames() {}
+
+    private static long marker(String ascii) {
+        return StandardCharsets.US_ASCII.encode(ascii).getLong();
+    }
+
+    static boolean isMarker(long value) {
+        return value == ENVELOPE || value == SEPARATE || value == OVERFLOW;
+    }
+
+    /** Returns the frame that reports dropped messages of a group to the member that sent them. */
+    public static ByteBuffer overflow(long group, MemberId member) {
+        return ByteBuffer.allocate(HEADER_BYTES)
+                .putLong(OVERFLOW)
+                .putLong(group)
+                .putLong(member.value())
+                .flip();
+    }
+
+    /** Returns the prefix of a MsgSnap that has this many bytes of separate data. */
+    public static ByteBuffer separateData(long bytes) {
+        return ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(SEPARATE)
+                .putLong(bytes)
+                .flip();
+    }
+
+    /** Returns the part of a frame that precedes an encoded message of this length. */
+    public static ByteBuffer header(long group, MemberId member, long length) {
+        ByteBuffer header = ByteBuffer.allocate(overhead(group));
+        putHeader(group, member.value(), length, header);
+        return header.flip();
+    }
+
+    private static void putHeader(long group, long member, long length, ByteBuffer out) {
+        if (group != Envelope.NO_GROUP) {
+            out.putLong(ENVELOPE).putLong(group).putLong(member);
+        }
+        out.putLong(length);
+    }
+
+    /** The bytes of a frame, without those of its message. */
+    public static int overhead(long group) {
+        return Long.BYTES + (group == Envelope.NO_GROUP ? 0 : HEADER_BYTES);
+    }
+
+    /** The bytes of a frame. */
+    public static int size(Envelope envelope) {
+        return overhead(envelope.group()) + envelope.message().getSerializedSize();
+    }
+
+    /** The frames of some messages, in one array. */
+    public static byte[] toBytes(Collection<Envelope> envelopes) {
+        ByteBuffer frames = ByteBuffer.allocate(
+                Math.toIntExact(envelopes.stream().mapToLong(NodeFrames::size).sum()));
+        envelopes.forEach(envelope -> put(envelope.group(), envelope.peer().value(), envelope.message(), frames));
+        return frames.array();
+    }
+
+    /** Appends a frame to a heap buffer that has room for it. A message of no group has no header. */
+    static void put(long group, long member, Message message, ByteBuffer out) {
+        int size = message.getSerializedSize();
+        putHeader(group, member, size, out);
+        try {
+            message.writeTo(CodedOutputStream.newInstance(out.array(), out.arrayOffset() + out.position(), size));
+        } catch (IOException e) {
+            throw new IllegalStateException("a message is larger than its serialized size of " + size + " bytes", e);
+        }
+        out.position(out.position() + size);
+    }
+
+    /**
+     * The member that a node has addressed; 0 if there is none.
+     *
+     * @param member 0 for the message's {@code to}. Outside of a group it is not used
+     */
+    public static long addressee(long group, long member, Message message) {
+        return group == Envelope.NO_GROUP || member == 0 ? message.getTo() : member;
+    }
+}

@@ -1,0 +1,90 @@
+package dev.rafthttp.sidecarclient.internal;
+
+import dev.rafthttp.support.Errors;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A bearer token in a file. The file is read again for every request, so that the token can be renewed while node and
+ * sidecar run. The token is never printed. Thread-safe.
+ */
+public final class TokenFile implements Supplier<String> {
+    private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
+
+    /** The limit of all headers of a request. */
+    private static final int MAX_BYTES = 8 << 10;
+
+    private final Path path;
+    private volatile String last;
+    private volatile String lastProblem = "";
+
+    private TokenFile(Path path, String last) {
+        this.path = path;
+        this.last = last;
+    }
+
+    /**
+     * Reads the token a first time.
+     *
+     * @throws IOException if the file cannot be read, or has no token
+     */
+    public static TokenFile read(Path path) throws IOException {
+        return new TokenFile(path, tokenIn(path));
+    }
+
+    /** The token that the file has now, without the white space around it; the last one if it has none. */
+    @Override
+    public String get() {
+        try {
+            last = tokenIn(path);
+            lastProblem = "";
+        } catch (IOException e) {
+            warnOnce(Errors.describe(e));
+        }
+        return last;
+    }
+
+    private void warnOnce(String problem) {
+        if (!problem.equals(lastProblem)) {
+            lastProblem = problem;
+            LOG.warn("the file with the token, {}, cannot be used: {}; the last token stays", path, problem);
+        }
+    }
+
+    private static String tokenIn(Path path) throws IOException {
+        // Opening a FIFO would block until it has a writer.
+        if (!Files.readAttributes(path, BasicFileAttributes.class).isRegularFile()) {
+            throw new IOException("not a regular file");
+        }
+        byte[] content;
+        try (InputStream in = Files.newInputStream(path)) {
+            content = in.readNBytes(MAX_BYTES + 1);
+        }
+        if (content.length > MAX_BYTES) {
+            throw new IOException("it has more than " + MAX_BYTES + " bytes");
+        }
+        String token = new String(content, StandardCharsets.UTF_8).strip();
+        if (token.isEmpty() || token.chars().anyMatch(c -> c <= ' ' || c > '~')) {
+            throw new IOException(
+                    "it has " + (token.isEmpty() ? "nothing" : "blanks or characters that are not ASCII"));
+        }
+        return token;
+    }
+
+    /** Where the token is. */
+    public Path path() {
+        return path;
+    }
+
+    @Override
+    public String toString() {
+        return "the token in " + path;
+    }
+}

@@ -1,0 +1,67 @@
+package dev.rafthttp.sidecarclient.internal;
+
+import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.tls.PeerTls;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
+
+/** A PEM file with the CAs that may issue a server's certificate. Immutable. */
+public final class TrustedCa {
+    private final Path file;
+
+    private TrustedCa(Path file) {
+        this.file = file;
+    }
+
+    /**
+     * Checks that a file holds one or more certificates.
+     *
+     * @throws IOException if the file cannot be read, or holds something else
+     */
+    public static TrustedCa read(Path file) throws IOException {
+        TlsContexts.load(PeerTls.trusting(file));
+        return new TrustedCa(file);
+    }
+
+    /** Where the certificates are. */
+    public Path file() {
+        return file;
+    }
+
+    /** Jetty's TLS for one client. While it runs, new connections follow changes of the file within 2 s. */
+    SslContextFactory.Client newSslContextFactory() {
+        return new SslContextFactory.Client() {
+            private @Nullable Closeable watch;
+
+            @Override
+            protected void doStart() throws Exception {
+                watch = TlsContexts.watch(PeerTls.trusting(file), this::use);
+                super.doStart();
+            }
+
+            private void use(SSLContext context) {
+                try {
+                    reload(same -> same.setSslContext(context));
+                } catch (Exception e) {
+                    throw new IllegalStateException("the CAs in " + file + " cannot be used", e);
+                }
+            }
+
+            @Override
+            protected void doStop() throws Exception {
+                IO.close(watch);
+                super.doStop();
+            }
+        };
+    }
+
+    @Override
+    public String toString() {
+        return "the CAs in " + file;
+    }
+}

@@ -1,0 +1,178 @@
+package dev.rafthttp.internal.capture;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.codec.AbstractFrameDecoder;
+import dev.rafthttp.internal.codec.BlockDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.GroupDecoder;
+import dev.rafthttp.internal.codec.GroupFrames;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.Compression;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Optional;
+
+/**
+ * Decodes the captured HTTP body of a stream or a snapshot, from its first byte. Holds at most one frame in memory. Not
+ * thread-safe, and unusable after an exception.
+ */
+public final class CaptureDecoder implements AutoCloseable {
+    /** Group frames need a sender for their envelopes, which the listener never sees. */
+    private static final MemberId ANY_SENDER = new MemberId(1);
+
+    private final FrameDecoder frames;
+
+    /** Takes the bytes of the body: {@link #frames}, or a block decoder around it. */
+    private final FrameDecoder body;
+
+    private final boolean snapshot;
+    private final Listener listener;
+    private final Sink sink = new Sink();
+    private long frameOffset;
+    private long snapshotBytes;
+
+    /** Receives the frames on the decoding thread. Offsets and sizes are in bytes, after decompression. */
+    public interface Listener {
+        /**
+         * A Raft message. Of the heartbeats that one frame repeats, all but the first have size 0.
+         *
+         * @param group unsigned; 0 for the single group
+         */
+        void message(long offset, long size, long group, Message message);
+
+        /** A link heartbeat. */
+        void linkHeartbeat(long offset, long size);
+
+        /** The data that followed a snapshot's message; called by {@link CaptureDecoder#end}. */
+        void snapshotData(long offset, long size);
+    }
+
+    private CaptureDecoder(FrameDecoder frames, FrameDecoder body, boolean snapshot, Listener listener) {
+        this.frames = frames;
+        this.body = body;
+        this.snapshot = snapshot;
+        this.listener = listener;
+    }
+
+    /**
+     * A decoder for the body of a stream.
+     *
+     * @param from the sender's member ID, which short msgappv2 frames omit; 0 if unknown
+     * @param to the receiver's member ID; 0 if unknown
+     * @param extensions the tokens of the response's {@code X-Rafthttp-Extensions} header; none for etcd
+     * @param compression the compression that these tokens name, if any
+     */
+    public static CaptureDecoder ofStream(
+            StreamType type,
+            long from,
+            long to,
+            Collection<String> extensions,
+            Optional<Compression> compression,
+            Listener listener) {
+        AbstractFrameDecoder plain = type == StreamType.MSGAPP
+                ? new MsgAppV2Decoder(to, from, FrameLimits.DEFAULT, MemoryBudget.unlimited())
+                : new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        FrameDecoder frames = extensions.contains(Protocol.GROUPS)
+                ? new GroupDecoder(plain, ANY_SENDER, GroupFrames.MAX_SLOTS)
+                : plain;
+        boolean checksums = extensions.contains(Protocol.CRC32C) || extensions.contains(Protocol.CRC32C_OPTIONAL);
+        FrameDecoder body = checksums || compression.isPresent()
+                ? new BlockDecoder(frames, checksums, compression, MemoryBudget.unlimited(), () -> {})
+                : frames;
+        return new CaptureDecoder(frames, body, false, listener);
+    }
+
+    /** A decoder for the body of {@code POST /raft/snapshot}: a MsgSnap, followed by the snapshot data. */
+    public static CaptureDecoder ofSnapshot(Listener listener) {
+        FrameDecoder frames = new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        return new CaptureDecoder(frames, frames, true, listener);
+    }
+
+    /**
+     * Consumes the next bytes of the body, which may be split anywhere.
+     *
+     * @throws CorruptFrameException if the bytes are not frames
+     * @throws FrameTooLargeException if a frame is larger than the default message limit for this heap
+     */
+    public void decode(ByteBuffer bytes) {
+        if (!isInSnapshotData()) {
+            do {
+                body.decode(bytes, sink);
+            } while (body.hasYielded());
+        }
+        if (isInSnapshotData()) {
+            snapshotBytes += bytes.remaining();
+            bytes.position(bytes.limit());
+        }
+    }
+
+    /**
+     * Marks the end of the body.
+     *
+     * @throws CorruptFrameException if the capture is truncated
+     */
+    public void end() {
+        if (isInSnapshotData()) {
+            listener.snapshotData(frameOffset, snapshotBytes);
+        } else if (snapshot) {
+            throw new CorruptFrameException(frames.offset(), "the capture ends within the snapshot's message");
+        } else if (!frames.isAtFrameBoundary()) {
+            throw new CorruptFrameException(
+                    frames.offset(), "the capture ends within the frame that begins at offset " + frameOffset);
+        } else if (!body.isAtFrameBoundary()) {
+            throw new CorruptFrameException(body.offset(), "the capture ends within a block");
+        }
+    }
+
+    private boolean isInSnapshotData() {
+        return snapshot && frameOffset > 0;
+    }
+
+    /** Releases the decompressor's native memory. */
+    @Override
+    public void close() {
+        body.close();
+    }
+
+    private final class Sink implements FrameDecoder.FrameSink {
+        @Override
+        public boolean message(Message message, int encodedBytes) {
+            return emit(0, message);
+        }
+
+        @Override
+        public boolean envelope(Envelope envelope, int encodedBytes) {
+            return emit(envelope.group(), envelope.message());
+        }
+
+        private boolean emit(long group, Message message) {
+            checkType(message.getType());
+            listener.message(frameOffset, frames.offset() - frameOffset, group, message);
+            frameOffset = frames.offset();
+            return !snapshot;
+        }
+
+        @Override
+        public void linkHeartbeat() {
+            checkType(MessageType.MsgHeartbeat);
+            listener.linkHeartbeat(frameOffset, frames.offset() - frameOffset);
+            frameOffset = frames.offset();
+        }
+
+        private void checkType(MessageType type) {
+            if (snapshot && type != MessageType.MsgSnap) {
+                throw new CorruptFrameException(0, "a snapshot begins with MsgSnap, not with " + type);
+            }
+        }
+    }
+}

@@ -1,0 +1,16 @@
+package dev.rafthttp.internal.error;
+
+import dev.rafthttp.RaftTransportException;
+
+/** The peer belongs to another cluster, or is not the member that was addressed (412). */
+public final class ClusterMismatchException extends RaftTransportException {
+
+    public ClusterMismatchException(String message) {
+        super(message);
+    }
+
+    @Override
+    public boolean isPermanent() {
+        return true;
+    }
+}

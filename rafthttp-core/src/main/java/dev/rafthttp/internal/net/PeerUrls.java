@@ -1,0 +1,110 @@
+package dev.rafthttp.internal.net;
+
+import java.net.URI;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Validates peer URLs as the transport does: {@code http://host:port} or {@code https://host:port}, as in etcd. Use it
+ * before a URL enters the Raft log, where an invalid one would fail on every member. Thread-safe.
+ */
+public final class PeerUrls {
+    /** Not the path of a Unix socket, which may have an @ too. */
+    private static final Pattern COLON_TO_END_OF_WORD = Pattern.compile("(?<!unix):\\S*");
+
+    private static final Pattern WILDCARD = Pattern.compile("[0.]+|\\[[0:.]+]");
+
+    private PeerUrls() {}
+
+    /**
+     * Checks the URLs of one peer.
+     *
+     * @return an immutable copy, with the schemes in lower case
+     * @throws IllegalArgumentException if there is none, or one is not of the form {@code http(s)://host:port}
+     */
+    public static List<URI> check(List<URI> urls) {
+        if (urls.isEmpty()) {
+            throw new IllegalArgumentException("a peer needs at least one URL");
+        }
+        for (URI url : urls) {
+            errorIn(url).ifPresent(error -> {
+                throw new IllegalArgumentException(error);
+            });
+        }
+        return urls.stream().map(PeerUrls::withLowerCaseScheme).toList();
+    }
+
+    /** Returns the URLs whose host is not a wildcard address, such as {@code 0.0.0.0} or {@code [::]}. */
+    public static List<URI> withoutWildcards(List<URI> urls) {
+        return urls.stream()
+                .filter(url -> !WILDCARD.matcher(UrlHost.of(url).name()).matches())
+                .toList();
+    }
+
+    /** The URL with its scheme in lower case. etcd accepts any case, and derives IDs from this form. */
+    public static URI withLowerCaseScheme(URI url) {
+        String scheme = url.getScheme();
+        return scheme == null
+                ? url
+                : URI.create(scheme.toLowerCase(Locale.ROOT) + url.toString().substring(scheme.length()));
+    }
+
+    private static Optional<String> errorIn(URI url) {
+        return reasonAgainst(url)
+                .map(reason -> "peer URL \"" + redact(url.toString())
+                        + "\" is not of the form http://host:port or https://host:port: " + reason);
+    }
+
+    /**
+     * Replaces the user and password of a URL in a text by {@code xxxxx}, for errors and logs. The URL may be malformed,
+     * and a password may contain any character, so everything up to the last {@code @} goes.
+     */
+    public static String redact(String text) {
+        int at = text.lastIndexOf('@');
+        int scheme = text.indexOf("://");
+        if (scheme >= 0 && scheme < at) {
+            return text.substring(0, scheme + "://".length()) + "xxxxx" + text.substring(at);
+        }
+        // Without a scheme. The pattern must not look for the @ itself: that would take quadratic time.
+        Matcher rest = COLON_TO_END_OF_WORD.matcher(text).region(0, at + 1);
+        while (rest.find()) {
+            int length = rest.group().lastIndexOf('@');
+            if (length >= 0) {
+                return text.substring(0, rest.start()) + ":xxxxx" + text.substring(rest.start() + length);
+            }
+        }
+        return text;
+    }
+
+    /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */
+    public static Optional<String> reasonAgainst(URI url) {
+        if (!"http".equalsIgnoreCase(url.getScheme()) && !"https".equalsIgnoreCase(url.getScheme())) {
+            return Optional.of("its scheme is neither http nor https");
+        }
+        if (url.isOpaque()) {
+            return Optional.of("it has no host");
+        }
+        String authority = url.getRawAuthority();
+        if (authority != null && authority.contains("@")) {
+            return Optional.of("it has a user");
+        }
+        UrlHost host;
+        try {
+            host = UrlHost.of(url);
+        } catch (IllegalArgumentException e) {
+            return Optional.ofNullable(e.getMessage());
+        }
+        if (host.port() <= 0) {
+            return Optional.of(host.port() < 0 ? "it has no port" : "its port is 0");
+        }
+        if (!url.getRawPath().isEmpty() && !url.getRawPath().equals("/")) {
+            return Optional.of("it has a path");
+        }
+        return url.getRawQuery() != null || url.getRawFragment() != null
+                ? Optional.of("it has a query or a fragment")
+                : Optional.empty();
+    }
+}

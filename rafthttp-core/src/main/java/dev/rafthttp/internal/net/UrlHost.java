@@ -1,0 +1,60 @@
+package dev.rafthttp.internal.net;
+
+import java.net.URI;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The host and port of a URL. Some hosts are valid for etcd and for resolvers, but {@link URI#getHost} does not
+ * recognize them, because RFC 2396 forbids them: names with {@code _}, as containers have, and names whose last label
+ * begins with a digit, such as {@code node.1}.
+ *
+ * @param name a name or an IP address. IPv6 addresses are in brackets
+ * @param port 0 to 65535, or -1 if there is none
+ */
+public record UrlHost(String name, int port) {
+
+    /**
+     * An IP literal, as the host of a URL. No name has a colon. A name of only digits and dots is looked up like any
+     * other.
+     */
+    private static final Pattern IP_ADDRESS =
+            Pattern.compile("([0-9]{1,3}\\.){3}[0-9]{1,3}|\\[?[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[^]]*)?]?");
+
+    private static final int MAX_PORT = 65_535;
+
+    private static final Pattern NAME_AND_PORT = Pattern.compile("([A-Za-z0-9_.-]+)(?::([0-9]{1,6}))?");
+
+    /**
+     * Reads the host and port of a URL.
+     *
+     * @throws IllegalArgumentException if there is no host, or a wrong one. The message says what is wrong
+     */
+    public static UrlHost of(URI url) {
+        if (url.getHost() != null) {
+            return checked(url.getHost(), url.getPort());
+        }
+        String authority = url.getRawAuthority();
+        if (authority == null || authority.startsWith(":")) {
+            throw new IllegalArgumentException("it has no host");
+        }
+        Matcher parts = NAME_AND_PORT.matcher(authority);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException("\"" + authority
+                    + "\" is not a host and port: a name has only letters, digits, \"-\", \"_\" and \".\"");
+        }
+        return checked(parts.group(1), parts.group(2) == null ? -1 : Integer.parseInt(parts.group(2)));
+    }
+
+    private static UrlHost checked(String name, int port) {
+        if (port > MAX_PORT) {
+            throw new IllegalArgumentException("its port is " + port + ", not in 1 to " + MAX_PORT);
+        }
+        return new UrlHost(name, port);
+    }
+
+    /** Whether the host of a URL is an IP address, and not a name. */
+    public static boolean isLiteral(String host) {
+        return IP_ADDRESS.matcher(host).matches();
+    }
+}

@@ -1,0 +1,5 @@
+/** Parsing and validation of URLs. */
+@NullMarked
+package dev.rafthttp.internal.net;
+
+import org.jspecify.annotations.NullMarked;

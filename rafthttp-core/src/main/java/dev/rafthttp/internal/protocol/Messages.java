@@ -1,0 +1,72 @@
+package dev.rafthttp.internal.protocol;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.raftpb.Message;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates, measures and parses Raft messages as the transport does, for programs that accept them from elsewhere. A
+ * limit on encoded bytes alone does not protect the heap: an entry of two bytes becomes an object of sixty.
+ * Thread-safe.
+ */
+public final class Messages {
+    private Messages() {}
+
+    /**
+     * Applies the rules by which a peer would drop a message: its type must not be local to Raft, and outside of a
+     * group its {@code from} must be the sender, unless Raft forwards that type. Unknown types pass.
+     *
+     * @param group the message's group, or {@link Envelope#NO_GROUP}
+     * @param isRemoved whether a member has been removed from the cluster
+     * @return why the message must not be sent; null if it may
+     */
+    public static @Nullable DropReason validate(
+            Message message, long group, MemberId sender, Predicate<MemberId> isRemoved) {
+        MessageRules rules = new MessageRules(sender, isRemoved, true);
+        return group == Envelope.NO_GROUP ? rules.checkSent(message) : rules.checkSentInGroup(message);
+    }
+
+    /** An upper estimate of the heap that a message occupies, in bytes. */
+    public static long heapBytes(Message message) {
+        return DecodedSize.heapBytes(message);
+    }
+
+    /**
+     * The bytes that a message counts as in the transport's queues: its serialized size, or half of its heap if that is
+     * more.
+     */
+    public static int weight(Message message) {
+        return DecodedSize.weight(message);
+    }
+
+    /**
+     * An upper estimate of the heap that {@link #parse} will need, in bytes, including {@code encoded}.
+     *
+     * @throws FrameTooLargeException as soon as the estimate exceeds {@code maxHeapBytes}
+     */
+    public static long heapBytesToParse(ByteString encoded, long maxHeapBytes) {
+        return DecodedSize.of(Message.getDescriptor(), encoded, 0, maxHeapBytes);
+    }
+
+    /**
+     * Parses a message without copying its entries' data, which goes on referring to {@code encoded}.
+     *
+     * @throws InvalidProtocolBufferException if the bytes are not a message
+     */
+    public static Message parse(ByteString encoded) throws InvalidProtocolBufferException {
+        CodedInputStream in = encoded.newCodedInput();
+        in.enableAliasing(true);
+        Message message = Message.parser().parsePartialFrom(in);
+        // The parser stops at a stray end-group tag, and leaves this check to its caller.
+        in.checkLastTagWas(0);
+        return DecodedSize.compact(message, encoded.size());
+    }
+}

@@ -1,0 +1,66 @@
+package dev.rafthttp.internal.relay;
+
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The response with which a peer refused a stream or a post, for a relay that passes it on. It is the cause of the exception that
+ * says what the response means.
+ */
+public final class RefusalResponse extends Exception {
+    private final int status;
+    private final transient Map<String, List<String>> headers;
+    private final String body;
+
+    /**
+     * @param headers by name, in the order of the response; without those that are for one hop only
+     * @param body text, of which the end may be missing if it is longer than a member's own
+     */
+    public RefusalResponse(int status, Map<String, List<String>> headers, String body) {
+        super("status " + status, null, false, false);
+        this.status = status;
+        Map<String, List<String>> copy = new LinkedHashMap<>();
+        headers.forEach((name, values) -> copy.put(name, new ArrayList<>(values)));
+        this.headers = copy;
+        this.body = body;
+    }
+
+    public int status() {
+        return status;
+    }
+
+    /** The values of each header, by its name. */
+    public Map<String, List<String>> headers() {
+        return headers;
+    }
+
+    public String body() {
+        return body;
+    }
+
+    /**
+     * Returns whether a member reports that it did not accept the request. Any other response, such as a proxy's 504,
+     * leaves the message in doubt.
+     */
+    public boolean isDefinite() {
+        return status >= 400
+                && header(Protocol.CLUSTER_ID) != null
+                && Refusal.statedBy(status, body.strip())
+                        .filter(stated -> stated == Refusal.OUTCOME_UNKNOWN || stated == Refusal.NOT_A_MEMBER)
+                        .isEmpty();
+    }
+
+    /** The first value of a header, whose name may have any case; null if there is none. */
+    public @Nullable String header(String name) {
+        return headers.entrySet().stream()
+                .filter(header -> header.getKey().equalsIgnoreCase(name))
+                .flatMap(header -> header.getValue().stream())
+                .findFirst()
+                .orElse(null);
+    }
+}

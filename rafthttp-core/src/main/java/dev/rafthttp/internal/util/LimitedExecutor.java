@@ -1,0 +1,62 @@
+package dev.rafthttp.internal.util;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts tasks in order, on at most a given number of another executor's threads. Thread-safe. */
+public final class LimitedExecutor implements Executor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LimitedExecutor.class);
+
+    private final Executor executor;
+    private final int maxThreads;
+    private final Queue<Runnable> waiting = new ArrayDeque<>();
+    private final Runnable worker = this::work;
+    private int threads;
+
+    /**
+     * Creates an executor whose queue is unbounded.
+     *
+     * @param executor must not throw
+     * @param maxThreads 1 or more
+     */
+    public LimitedExecutor(Executor executor, int maxThreads) {
+        this.executor = executor;
+        this.maxThreads = maxThreads;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        synchronized (this) {
+            waiting.add(task);
+            if (threads == maxThreads) {
+                return;
+            }
+            threads++;
+        }
+        executor.execute(worker);
+    }
+
+    private void work() {
+        for (Runnable task = next(); task != null; task = next()) {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                FatalErrors.report(e);
+                LOG.error("a task failed", e);
+            }
+        }
+    }
+
+    private synchronized @Nullable Runnable next() {
+        Runnable task = waiting.poll();
+        if (task == null) {
+            threads--;
+        }
+        return task;
+    }
+}

@@ -1,0 +1,285 @@
+package dev.rafthttp.internal.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class FairQueueTest {
+    private static final int MIB = 1 << 20;
+    private static final int MAX_BYTES = 8 * MIB;
+    private static final long HEALTHY = 1_000_000;
+    private static final ByteString DATA = ByteString.copyFrom(new byte[MAX_BYTES + MIB]);
+
+    private long nanos;
+    private long offered;
+    private final FairQueue queue = new FairQueue(4096, MAX_BYTES, () -> nanos);
+    private final List<Envelope> dropped = new ArrayList<>();
+
+    private Envelope envelope(long group, MessageType type, int bytes) {
+        Message.Builder message = Message.newBuilder().setType(type).setIndex(offered++);
+        return new Envelope(
+                new MemberId(2),
+                group,
+                message.setContext(DATA.substring(0, bytes)).build());
+    }
+
+    private boolean offer(long group, MessageType type, int bytes) {
+        Envelope envelope = envelope(group, type, bytes);
+        boolean isAdded = queue.offer(envelope, dropped);
+        if (!isAdded) {
+            dropped.add(envelope);
+        }
+        assertThat(queue.bytes()).isLessThanOrEqualTo(MAX_BYTES);
+        return isAdded;
+    }
+
+    private boolean offer(long group, int bytes) {
+        return offer(group, MessageType.MsgApp, bytes);
+    }
+
+    private int flood(long group, int bytes) {
+        int accepted = 0;
+        while (offer(group, bytes)) {
+            accepted++;
+        }
+        return accepted;
+    }
+
+    /** Polls about so many bytes, and returns those of each group. */
+    private Map<Long, Long> poll(long bytes) {
+        Map<Long, Long> byGroup = new HashMap<>();
+        for (long left = bytes; left > 0 && queue.messages() > 0; ) {
+            Envelope next = Objects.requireNonNull(queue.poll());
+            byGroup.merge(next.group(), (long) next.message().getSerializedSize(), Long::sum);
+            left -= next.message().getSerializedSize();
+        }
+        return byGroup;
+    }
+
+    @Test
+    void shouldShareByBytesWhenMessagesDifferInSize() {
+        LongStream.range(0, 30).forEach(i -> offer(1, 100_000));
+        LongStream.range(0, 750).forEach(i -> offer(2, 4_000));
+
+        assertThat(poll(4_000_000).values())
+                .hasSize(2)
+                .allSatisfy(bytes -> assertThat(bytes).isBetween(1_800_000L, 2_200_000L));
+    }
+
+    @Test
+    void shouldNotLetAHeartbeatWaitForARoundOfData() {
+        LongStream.rangeClosed(1, 100).forEach(group -> offer(group, 50_000));
+        poll(1);
+
+        offer(HEALTHY, MessageType.MsgHeartbeat, 0);
+
+        assertThat(poll(1)).containsOnlyKeys(HEALTHY);
+    }
+
+    @Test
+    void shouldKeepSpaceForTenThousandVotesWhenGroupsFlood() {
+        assertThat(flood(1, MIB)).isEqualTo(3);
+        flood(2, MIB);
+        flood(3, MIB);
+
+        LongStream.range(4, 10_004).forEach(group -> offer(group, MessageType.MsgVote, 20));
+
+        assertThat(dropped).extracting(Envelope::group).containsOnly(1L, 2L, 3L);
+    }
+
+    @Test
+    void shouldLimitTheMessagesOfOneFlow() {
+        assertThat(flood(1, 1)).isEqualTo(4096);
+        assertThat(offer(1, MessageType.MsgHeartbeat, 1)).isTrue();
+    }
+
+    @Test
+    void shouldTakeOneMessageThatIsLargerThanTheQueue() {
+        assertThat(offer(1, MAX_BYTES + MIB)).isTrue();
+        assertThat(offer(2, MAX_BYTES + MIB)).isFalse();
+        assertThat(offer(3, 20)).isTrue();
+
+        assertThat(poll(Long.MAX_VALUE)).containsOnlyKeys(1L, 3L);
+        assertThat(offer(2, MAX_BYTES + MIB)).isTrue();
+    }
+
+    @Test
+    void shouldDropTheNewestMessagesOfTheLargestBacklogWhenItIsFull() {
+        offer(5, 1000);
+        offer(5, 1000);
+        LongStream.range(0, 39).forEach(i -> offer(1, 100_000));
+        LongStream.range(0, 44).forEach(i -> offer(2 + i % 2, 100_000));
+        assertThat(dropped).isEmpty();
+
+        assertThat(offer(4, 100_000)).isTrue();
+
+        assertThat(dropped).extracting(Envelope::group).containsOnly(1L);
+        assertThat(dropped.get(0).message().getIndex()).isEqualTo(40);
+    }
+
+    @Test
+    void shouldDropFromOldBacklogsBeforeALargerOneThatHasJustFormed() {
+        LongStream.range(0, 10_000).forEach(i -> offer(1 + i / 2, 500));
+        nanos += Duration.ofSeconds(2).toNanos();
+
+        LongStream.range(0, 3).forEach(i -> offer(HEALTHY, MIB));
+
+        assertThat(dropped).extracting(Envelope::group).isNotEmpty().doesNotContain(HEALTHY);
+    }
+
+    /** The others offer more than is polled, in every round. */
+    @ParameterizedTest
+    @CsvSource({"1, 1048576", "100, 100000", "100, 1048576", "5000, 2000", "5000, 65536", "5000, 1048576"})
+    void shouldPassEveryMessageOfAHealthyGroupWhenOthersFlood(int groups, int bytes) {
+        int passed = 0;
+        for (int round = 0; round < 8; round++) {
+            LongStream.range(0, 10L * groups).forEach(i -> offer(1 + i % groups, bytes));
+            offer(HEALTHY, MIB);
+            passed += (int) (poll(3 * MIB).getOrDefault(HEALTHY, 0L) / MIB);
+            nanos += Duration.ofMillis(50).toNanos();
+        }
+        passed += (int)
+                queue.drain().stream().filter(each -> each.group() == HEALTHY).count();
+
+        assertThat(dropped.stream().filter(each -> each.group() == HEALTHY).count())
+                .isZero();
+        assertThat(passed).isEqualTo(8);
+    }
+
+    /** Each of the others offers less than the healthy group, and seldom, but together far more than is polled. */
+    @ParameterizedTest
+    @CsvSource({"8192, 300", "65536, 1500"})
+    void shouldPassEveryMessageOfAHealthyGroupWhenThousandsOfOthersLoseMessagesRarely(int bytes, long roundMillis) {
+        for (int round = 0; round < 8; round++) {
+            LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, bytes));
+            offer(HEALTHY, MIB);
+            // The receiver has no room for them.
+            poll(4 * MIB).keySet().stream()
+                    .filter(group -> group != HEALTHY)
+                    .forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+            nanos += Duration.ofMillis(roundMillis).toNanos();
+
+            assertThat(dropped.removeIf(each -> each.group() == HEALTHY))
+                    .as("loss in round %d", round)
+                    .isFalse();
+            dropped.clear();
+        }
+    }
+
+    @Test
+    void shouldNotDropALargeMessageForWaitingBehindManySmallerOnes() {
+        LongStream.rangeClosed(1, 100).forEach(group -> offer(group, 50_000));
+        offer(HEALTHY, MIB);
+        for (long group = 101; group <= 300; group++) {
+            nanos += 100_000;
+            offer(group, 50_000);
+        }
+
+        assertThat(dropped).extracting(Envelope::group).isNotEmpty().doesNotContain(HEALTHY);
+    }
+
+    @Test
+    void shouldGiveAGroupItsFullShareAgainSoonAfterItsLastLoss() {
+        flood(1, 10_000);
+        LongStream.range(0, 300).forEach(i -> offer(2, 10_000));
+        assertThat(poll(900_000).get(1L)).isBetween(80_000L, 130_000L);
+
+        nanos += Duration.ofSeconds(2).toNanos();
+        offer(1, 10_000);
+
+        assertThat(poll(2_000_000).get(1L)).isBetween(900_000L, 1_100_000L);
+    }
+
+    @Test
+    void shouldAdmitAGroupAgainWhenItBacksOffWhileOthersGoOnFlooding() {
+        flood(HEALTHY, MIB);
+        poll(Long.MAX_VALUE);
+        boolean isAdmitted = false;
+
+        for (int probe = 0; probe < 15; probe++) {
+            LongStream.range(0, 1500).forEach(i -> offer(1 + i % 100, 100_000));
+            isAdmitted = offer(HEALTHY, MIB);
+            poll(2 * MIB);
+            nanos += Duration.ofMillis(100).toNanos();
+        }
+
+        assertThat(isAdmitted).isTrue();
+    }
+
+    @Test
+    void shouldServeOthersFirstWhenGroupsLoseMessagesFurtherOn() {
+        LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, 1000));
+        offer(HEALTHY, MIB);
+
+        LongStream.rangeClosed(1, 5000).forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+
+        assertThat(poll(10_000)).containsKey(HEALTHY);
+    }
+
+    @Test
+    void shouldLetAGroupCatchUpAfterALossWhenOthersAreStalled() {
+        LongStream.range(0, 400).forEach(i -> offer(1 + i % 100, 10_000));
+        LongStream.rangeClosed(1, 100).forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+        int accepted = flood(HEALTHY, MIB);
+
+        assertThat(poll((accepted + 1L) * MIB).get(HEALTHY) / MIB).isEqualTo(accepted);
+    }
+
+    @Test
+    void shouldNeverDropAMessageThatWasAdded() {
+        LongStream.range(0, 20).forEach(i -> queue.add(envelope(Envelope.NO_GROUP, MessageType.MsgApp, MIB)));
+
+        LongStream.rangeClosed(1, 20).forEach(group -> offer(group, MIB));
+
+        assertThat(queue.drain()).filteredOn(each -> each.group() == 0).hasSize(20);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void shouldKeepEachFlowInOrderAndAccountForEveryMessage(long seed) {
+        Random random = new Random(seed);
+        List<Envelope> left = new ArrayList<>();
+        for (int step = 0; step < 60_000; step++) {
+            // More groups than the queue remembers.
+            offer(1 + random.nextInt(random.nextBoolean() ? 5 : 100_000), 1 << random.nextInt(18));
+            nanos += random.nextInt(200_000);
+            if (random.nextInt(3) == 0) {
+                left.add(Objects.requireNonNull(queue.poll()));
+            }
+        }
+        while (queue.messages() > 0) {
+            left.add(Objects.requireNonNull(queue.poll()));
+        }
+
+        Map<Long, Long> last = new HashMap<>();
+        for (Envelope each : left) {
+            assertThat(each.message().getIndex()).isGreaterThan(last.getOrDefault(each.group(), -1L));
+            last.put(each.group(), each.message().getIndex());
+        }
+        left.addAll(dropped);
+        assertThat(left.stream()
+                        .mapToLong(each -> each.message().getIndex())
+                        .sorted()
+                        .toArray())
+                .isEqualTo(LongStream.range(0, offered).toArray());
+        assertThat(queue.bytes()).isZero();
+        assertThat(queue.poll()).isNull();
+    }
+}

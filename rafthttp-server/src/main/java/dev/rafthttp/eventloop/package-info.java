@@ -1,7 +1,0 @@
-/**
- * One selector thread for the transport's ports and an application's own, so that a message needs no thread handoff.
- */
-@NullMarked
-package dev.rafthttp.eventloop;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,71 @@
+package dev.rafthttp.internal.eventloop;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+
+/**
+ * An error handler that keeps a malformed request from corrupting the input of other connections. Any thread.
+ *
+ * <p>Jetty (up to 12.1.15 at least) responds to a request that its parser rejects on a second thread. Completing that
+ * exchange reads the connection again, even if the first thread is still there. One of them then returns the input
+ * buffer to the pool while the other fills it, and another connection may have it by then. So such an exchange is never
+ * completed: its connection is closed after the response, which is all that the second read would have led to.
+ */
+final class MalformedRequestGuard implements Request.Handler {
+    private static final String PARSED = MalformedRequestGuard.class.getName() + ".parsed";
+
+    /** Jetty customizes only the requests that its parser has accepted. */
+    private static final HttpConfiguration.Customizer MARK_PARSED = (request, responseHeaders) -> {
+        request.setAttribute(PARSED, true);
+        return request;
+    };
+
+    private final Request.Handler errors;
+
+    private MalformedRequestGuard(Request.Handler errors) {
+        this.errors = errors;
+    }
+
+    /** Guards a connector that is about to start. Connectors may share their server and their configuration. */
+    static synchronized void addTo(EventLoopConnector connector) {
+        HttpConfiguration.ConnectionFactory factory =
+                connector.getConnectionFactory(HttpConfiguration.ConnectionFactory.class);
+        if (factory == null) {
+            return;
+        }
+        HttpConfiguration http = factory.getHttpConfiguration();
+        if (!http.getCustomizers().contains(MARK_PARSED)) {
+            List<HttpConfiguration.Customizer> customizers = new ArrayList<>(http.getCustomizers());
+            // First, because the others may reject the request.
+            customizers.add(0, MARK_PARSED);
+            http.setCustomizers(customizers);
+        }
+        Server server = connector.getServer();
+        if (!(server.getErrorHandler() instanceof MalformedRequestGuard)) {
+            server.setErrorHandler(new MalformedRequestGuard(server.getErrorHandler()));
+        }
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback exchange) throws Exception {
+        if (request.getAttribute(PARSED) != null
+                || !(request.getConnectionMetaData().getConnector() instanceof EventLoopConnector)) {
+            return errors.handle(request, response, exchange);
+        }
+        EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
+        Callback close = Callback.from(endPoint::close, endPoint::close);
+        // An error handler may leave the last write to the exchange.
+        Callback finish = Callback.from(() -> response.write(true, BufferUtil.EMPTY_BUFFER, close), close::failed);
+        if (!errors.handle(request, response, finish)) {
+            finish.succeeded();
+        }
+        return true;
+    }
+}
