@@ -1,29 +1,33 @@
-/** The transport's API, Raft's messages, and everything that needs no HTTP library. */
-module dev.rafthttp.core {
-    requires transitive com.google.protobuf;
-    requires transitive org.jspecify;
-    requires java.naming;
-    requires org.jctools.core;
-    requires org.slf4j;
-    requires static jdk.management;
-
     exports dev.rafthttp;
-    exports dev.rafthttp.capture;
     exports dev.rafthttp.raftpb;
     exports dev.rafthttp.spi;
-    exports dev.rafthttp.spi.relay;
-    exports dev.rafthttp.support;
     exports dev.rafthttp.tls;
     exports dev.rafthttp.internal.codec to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.config to
             dev.rafthttp.client,
             dev.rafthttp.server;
+    exports dev.rafthttp.internal.error to
+            dev.rafthttp.client,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.net to
+            dev.rafthttp.client,
+            dev.rafthttp.microraft,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.peer to
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.protocol to
+            dev.rafthttp.client,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.queue to
+            dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.relay to
             dev.rafthttp.client,
             dev.rafthttp.server;
     exports dev.rafthttp.internal.snapshot to
@@ -34,8 +38,11 @@ module dev.rafthttp.core {
             dev.rafthttp.server;
     exports dev.rafthttp.internal.tls to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.util to
             dev.rafthttp.client,
-            dev.rafthttp.server;
+            dev.rafthttp.microraft,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
 }

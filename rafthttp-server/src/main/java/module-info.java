@@ -4,6 +4,5 @@ module dev.rafthttp.server {
     requires transitive org.eclipse.jetty.ee11.servlet;
     requires org.slf4j;
 
-    exports dev.rafthttp.eventloop;
     exports dev.rafthttp.transport;
 }

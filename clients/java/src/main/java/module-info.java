@@ -6,5 +6,4 @@ module dev.rafthttp.sidecarclient {
     requires org.slf4j;
 
     exports dev.rafthttp.sidecarclient;
-    exports dev.rafthttp.sidecarclient.protocol;
 }

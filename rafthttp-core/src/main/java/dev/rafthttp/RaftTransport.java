@@ -56,6 +56,17 @@ public interface RaftTransport extends AutoCloseable {
     void sendAll(List<Envelope> envelopes);
 
     /**
+     * Queues a message like {@link #send(Envelope)}, but may delay the write until {@link #flush}. Use this method
+     * instead of {@link #sendAll} if you need the result of each message.
+     *
+     * @return false if the message was dropped. A queued message may still be dropped later
+     */
+    boolean enqueue(Envelope envelope);
+
+    /** Starts writing the lane in which {@code envelope} was queued. Cheap if the lane is already flushed. */
+    void flush(Envelope envelope);
+
+    /**
      * Sends a snapshot with its data, on connections of its own; etcd's {@code SendSnapshot}. Does not block. A group
      * sends one snapshot at a time to a peer, within the {@linkplain #setSnapshotRate rate limit}; further ones wait.
      *
@@ -80,6 +91,17 @@ public interface RaftTransport extends AutoCloseable {
      * @throws IllegalArgumentException if the message has another type. {@code data} is then not closed
      */
     CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
+
+    /**
+     * Uploads a MsgSnap whose {@code snapshot.data} field is too large for memory. Behaves like {@link #sendSnapshot},
+     * but the peer needs an {@link dev.rafthttp.spi.InlineSnapshotReceiver}.
+     *
+     * @param snapshot the message without its data
+     * @param data the contents of the {@code snapshot.data} field
+     * @return completes with false if the peer does not support inline snapshots, in which case nothing was sent,
+     *     counted or reported
+     */
+    CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data);
 
     /**
      * Limits the bytes per second of all snapshots that this transport sends, together. It applies at once, also to those under way.
@@ -134,6 +156,9 @@ public interface RaftTransport extends AutoCloseable {
      */
     void addRemote(MemberId id, List<URI> urls);
 
+    /** Returns whether a member is currently a remote. */
+    boolean isRemote(MemberId id);
+
     /** The time since which a peer has been active; empty if the peer is not active, or is unknown. */
     Optional<Instant> activeSince(MemberId id);
 
@@ -157,6 +182,32 @@ public interface RaftTransport extends AutoCloseable {
      * @throws IllegalArgumentException if there is no such peer
      */
     void resume(MemberId id);
+
+    /**
+     * Makes this member appear down to its peers, for example while its Raft node restarts. Closes all inbound streams,
+     * discards received messages that have not been passed to Raft, and fails incoming snapshots. Peers get status 503
+     * until {@link #startReceiving}. Sending is not affected.
+     *
+     * <p>Must not be called concurrently with {@link #startReceiving}.
+     */
+    void stopReceiving();
+
+    /** Accepts messages again after {@link #stopReceiving}. */
+    void startReceiving();
+
+    /**
+     * Reports that the application dropped a group's message after accepting it in {@link RaftCallback#process}. The
+     * drop is counted as {@link DropReason#BACKLOG_FULL} and reported to the group at the sender.
+     */
+    void reportBacklogFull(Envelope received);
+
+    /**
+     * Closes one stream, or aborts its dial, as a network failure would. Unacknowledged messages on it are then in
+     * doubt, and the stream is dialed again. Does nothing if there is no such stream.
+     *
+     * @param cause is logged and passed to listeners
+     */
+    void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause);
 
     /**
      * Closes all streams, ends all threads, and releases all sockets and buffers, within the configured time. Messages

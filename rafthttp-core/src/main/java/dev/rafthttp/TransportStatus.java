@@ -1,5 +1,6 @@
 package dev.rafthttp;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,4 +13,13 @@ import java.util.Optional;
  * @param removed the report of a peer that this member has been removed; empty if there is none
  */
 public record TransportStatus(
-        MemberId member, ClusterId cluster, List<PeerStatus> peers, Optional<RemovalStatus> removed) {}
+        MemberId member, ClusterId cluster, List<PeerStatus> peers, Optional<Removal> removed) {
+    /**
+     * The first report that this member was removed from the cluster.
+     *
+     * @param toldBy the reporting peer
+     * @param since the time of the report
+     * @param reason the peer's URL and response, in human-readable form
+     */
+    public record Removal(MemberId toldBy, Instant since, String reason) {}
+}

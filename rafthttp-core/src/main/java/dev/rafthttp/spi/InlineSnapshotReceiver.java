@@ -1,12 +1,12 @@
 package dev.rafthttp.spi;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.RaftTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
 
-/** A snapshot receiver that also accepts what {@link StreamControl#sendInlineSnapshot} sends. */
+/** A snapshot receiver that also accepts what {@link RaftTransport#sendInlineSnapshot} sends. */
 public interface InlineSnapshotReceiver extends SnapshotReceiver {
     /**
      * Delivers a MsgSnap to Raft with the contents of a file as its {@code snapshot.data}. May block.

@@ -8,7 +8,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Optional;
 import java.util.function.Supplier;

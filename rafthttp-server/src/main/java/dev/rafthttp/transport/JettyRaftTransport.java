@@ -21,7 +21,6 @@ import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.net.PeerUrls;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.tls.TlsFileException;
@@ -71,7 +70,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
     /** Returns a builder for the transport of one member of one cluster. Every setting has a default. */
     static Builder builder(MemberId member, ClusterId cluster) {
-        return new Builder(member, cluster);
+        return new InternalBuilder(member, cluster);
     }
 
     /** The URLs of the transport's own server, with the bound ports. Empty unless that server is running. */
@@ -99,9 +98,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      */
     Map<String, Executor> threads();
 
-    /** Dials, fills and closes single streams, for a relay with a {@link Builder#coupler}. */
-    StreamControl streams();
-
     /** The number of connections that {@link Builder#access} closed, by reason, such as {@code slow_headers}. */
     SortedMap<String, Long> refusedConnections();
 
@@ -112,7 +108,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      * The settings of a transport. Each method throws {@link IllegalArgumentException} for a value outside its range;
      * {@link #build} checks the combination. Durations are from 100 ms to 365 days unless stated. Not thread-safe.
      */
-    final class Builder {
+    sealed class Builder permits InternalBuilder {
         /** Leaves several milliseconds for the intervals that derive from a timeout. */
         private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
 
@@ -136,7 +132,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private ServerVersion serverVersion = ServerVersion.DEFAULT;
         private Dialect peerDialect = Dialect.PUSH;
         private @Nullable RemotePolicy remotePolicy;
-        private StreamCoupler coupler = StreamCoupler.NONE;
+        StreamCoupler coupler = StreamCoupler.NONE;
 
         private boolean groups;
         private boolean unknownTypes;
@@ -166,10 +162,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private @Nullable ReceiveBudget receiveBudget;
         private AccessLimits access = AccessLimits.OF_JVM;
         private @Nullable Executor executor;
-        private @Nullable EventLoop eventLoop;
+        @Nullable
+        EventLoop eventLoop;
         private @Nullable ScheduledExecutorService scheduler;
 
-        private Builder(MemberId member, ClusterId cluster) {
+        Builder(MemberId member, ClusterId cluster) {
             this.member = requireNonNull(member, "member");
             this.cluster = requireNonNull(cluster, "cluster");
         }
@@ -470,15 +467,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Serves the addresses of {@link #listen} on a loop that also has connectors of the application. Default: a
-         * loop of the transport's own.
-         */
-        public Builder eventLoop(EventLoop loop) {
-            eventLoop = requireNonNull(loop, "loop");
-            return this;
-        }
-
-        /**
          * Runs all timers on the application's scheduler, which the transport never shuts down. Default: one daemon
          * thread.
          *
@@ -492,12 +480,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /** Adds a listener, such as one for metrics. Listeners are called in the order in which they were added. */
         public Builder listener(TransportListener listener) {
             listeners.add(requireNonNull(listener, "listener"));
-            return this;
-        }
-
-        /** Couples this transport's streams to those of another, in a relay. Default {@link StreamCoupler#NONE}. */
-        public Builder coupler(StreamCoupler coupler) {
-            this.coupler = requireNonNull(coupler, "coupler");
             return this;
         }
 

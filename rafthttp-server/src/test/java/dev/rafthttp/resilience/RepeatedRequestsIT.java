@@ -176,8 +176,8 @@ class RepeatedRequestsIT {
         };
         sender.send(TestMember.message(MessageType.MsgProp, 1, 2, 1));
         await().until(() -> lane(Lane.PIPELINE).inDoubt() == 1);
-        receiver.streams().stopReceiving();
-        receiver.streams().startReceiving();
+        receiver.stopReceiving();
+        receiver.startReceiving();
 
         replayAll();
 

@@ -4,10 +4,10 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.messages.NodeAttachment;
 import dev.rafthttp.sidecar.messages.NodeInbox;
@@ -24,19 +24,19 @@ import java.util.function.Supplier;
 final class Incoming implements IncomingSnapshots.Node {
     private final MemberId member;
     private final Instruments instruments;
-    private final StreamControl streams;
+    private final RaftTransport transport;
     private final NodeAttachment attachment;
     private final SuspensionDetector suspension;
 
     Incoming(
             MemberId member,
             Instruments instruments,
-            StreamControl streams,
+            RaftTransport transport,
             NodeAttachment attachment,
             SuspensionDetector suspension) {
         this.member = member;
         this.instruments = instruments;
-        this.streams = streams;
+        this.transport = transport;
         this.attachment = attachment;
         this.suspension = suspension;
     }
@@ -83,6 +83,6 @@ final class Incoming implements IncomingSnapshots.Node {
     }
 
     private NodePath path(RoutedMessage routed, Supplier<CompletionStage<Void>> onward) {
-        return new NodePath(streams, Direction.INBOUND, routed, onward, () -> {});
+        return new NodePath(transport, Direction.INBOUND, routed, onward, () -> {});
     }
 }

@@ -12,6 +12,7 @@ import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.server.BuilderInternals;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
 import dev.rafthttp.sidecar.messages.DropReports;
 import dev.rafthttp.sidecar.messages.MessagesApi;
@@ -108,9 +109,9 @@ public final class Sidecar implements Service {
         snapshotStore = new ReceivedSnapshots(files);
         SnapshotEvents progress = new SnapshotEvents(nodeEvents);
         transport = orReleased(() -> transport(node, progress, failures));
-        attachment = new NodeAttachment(transport.streams(), limits.queueBytes());
+        attachment = new NodeAttachment(transport, limits.queueBytes());
         suspension = new SuspensionDetector(System::nanoTime, () -> attachment.detach("the sidecar was suspended"));
-        incoming = new Incoming(options.member(), instruments, transport.streams(), attachment, suspension);
+        incoming = new Incoming(options.member(), instruments, transport, attachment, suspension);
         peers = orReleased(() -> new Peers(
                 transport,
                 options.member(),
@@ -121,13 +122,12 @@ public final class Sidecar implements Service {
                 cluster.peers(),
                 folders.take(Directories.STATE_DIR, options.storage().stateDir())));
         outgoing = new Outgoing(
-                options.member(), peers, transport.streams(), unsent, suspension, instruments, limits.receiveBytes());
+                options.member(), peers, transport, unsent, suspension, instruments, limits.receiveBytes());
         link = options.callback()
                 .<NodeLink>map(to -> new CallbackPoster(to.url(), options.api().token(), to.trustedCa(), attachment))
                 .orElseGet(() -> new Readers(attachment));
         OutgoingSnapshots snapshots = new OutgoingSnapshots(
                 transport,
-                transport.streams(),
                 outgoing,
                 progress,
                 files,
@@ -169,7 +169,6 @@ public final class Sidecar implements Service {
                 .serverVersion(cluster.version())
                 .groups(true)
                 .executor(threads.pool())
-                .eventLoop(threads.loop())
                 .closeTimeout(options.grace())
                 .listener(instruments.metrics().of(options.member()))
                 .listener(node)
@@ -177,6 +176,7 @@ public final class Sidecar implements Service {
                 .listener(instruments.raft().linksOf(options.member()))
                 .listener(progress)
                 .snapshots(new IncomingSnapshots(snapshotStore, this::incoming));
+        ((BuilderInternals) builder).eventLoop(threads.loop());
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());

@@ -2,9 +2,9 @@ package dev.rafthttp.sidecarclient;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.sidecarclient.internal.SidecarHttp;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -106,7 +106,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
         try {
             return outcome.get();
         } catch (ExecutionException e) {
-            throw new IOException(Errors.describe(e), e.getCause());
+            throw new IOException(Failures.brief(e), e.getCause());
         }
     }
 

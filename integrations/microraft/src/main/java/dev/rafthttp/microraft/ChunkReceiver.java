@@ -1,8 +1,8 @@
 package dev.rafthttp.microraft;
 
 import dev.rafthttp.Envelope;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -40,7 +40,7 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
             this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "cannot create the directory for uploads; set uploadDirectory: " + Errors.describe(e), e);
+                    "cannot create the directory for uploads; set uploadDirectory: " + Failures.brief(e), e);
         }
     }
 

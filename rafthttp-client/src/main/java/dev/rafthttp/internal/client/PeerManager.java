@@ -396,13 +396,6 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
         return threads;
     }
 
-    // Single streams, for the relay and the sidecar.
-
-    /** As {@code JettyRaftTransport.streams}. */
-    public StreamControl streams() {
-        return this;
-    }
-
     @Override
     public void stopReceiving() {
         receiveEpoch.incrementAndGet();
@@ -426,7 +419,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     }
 
     @Override
-    public void backlogFull(Envelope received) {
+    public void reportBacklogFull(Envelope received) {
         PeerConnections from = peers.get(received.peer());
         if (from != null) {
             from.peer().backlogFull(received);
@@ -457,7 +450,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
     }
 
     @Override
-    public void close(MemberId id, StreamType type, Direction direction, Throwable cause) {
+    public void closeStream(MemberId id, StreamType type, Direction direction, Throwable cause) {
         PeerConnections connections = peers.get(id);
         if (connections == null) {
             return;

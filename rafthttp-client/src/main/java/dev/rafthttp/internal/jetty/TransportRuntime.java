@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RemovalStatus;
+import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -129,7 +129,7 @@ public final class TransportRuntime implements AutoCloseable {
     }
 
     /** What the first peer said that reported the removal of this member; empty if no peer has. */
-    public Optional<RemovalStatus> removal() {
+    public Optional<Removal> removal() {
         return environment.reports().removal();
     }
 

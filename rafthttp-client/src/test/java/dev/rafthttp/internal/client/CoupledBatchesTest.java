@@ -44,13 +44,12 @@ class CoupledBatchesTest {
     }
 
     private void dial() {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         await().until(() -> !peer.requests(BATCH_MESSAGE).isEmpty());
     }
 
     private void closeStream() {
-        manager.streams()
-                .close(
+        manager.closeStream(
                         REMOTE,
                         StreamType.MESSAGE,
                         Direction.OUTBOUND,

@@ -75,7 +75,7 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOfTheStreamBeforeItsFirstByteWhenItIsAccepted() throws IOException {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
 
         awaitEvents("opened message INBOUND");
@@ -87,7 +87,7 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOnceAndDialNoMoreWhenThePeerEndsTheStream() throws IOException {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         peer.awaitResponse(Lane.MESSAGE).end();
 
         awaitEvents("opened message INBOUND", "closed message INBOUND");
@@ -97,11 +97,11 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOnceWithItsCauseWhenTheStreamIsClosed() {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
-        manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
 
         await().until(response::isClosed);
         awaitEvents("opened message INBOUND", "closed message INBOUND");
@@ -111,14 +111,14 @@ class CoupledDialTest {
 
     @Test
     void shouldLeaveTheOtherLaneWhenOneIsClosed() {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        manager.streams().dial(REMOTE, StreamType.MSGAPP);
+        manager.dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MSGAPP);
         ScriptedResponse message = peer.awaitResponse(Lane.MESSAGE);
         ScriptedResponse msgApp = peer.awaitResponse(Lane.MSGAPP);
         await().until(() -> coupler.events().size() == 2);
 
-        manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
-        manager.streams().close(REMOTE, StreamType.MSGAPP, Direction.OUTBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MSGAPP, Direction.OUTBOUND, BECAUSE);
 
         await().until(message::isClosed);
         await().during(Duration.ofMillis(200)).until(() -> !msgApp.isClosed());
@@ -127,12 +127,12 @@ class CoupledDialTest {
 
     @Test
     void shouldDialAfterTheEndWhenItIsAskedToWhileThereIsAStream() throws IOException {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse first = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         await().during(Duration.ofMillis(200)).until(() -> dials() == 1);
         first.end();
 
@@ -143,8 +143,8 @@ class CoupledDialTest {
 
     @Test
     void shouldDialAgainWhenItIsAskedToWhileTheStreamIsClosing() {
-        coupler.onClosed(() -> manager.streams().dial(REMOTE, StreamType.MESSAGE));
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        coupler.onClosed(() -> manager.dial(REMOTE, StreamType.MESSAGE));
+        manager.dial(REMOTE, StreamType.MESSAGE);
         peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 
@@ -152,7 +152,7 @@ class CoupledDialTest {
             int opened = 2 * i - 1;
             await().pollInterval(Duration.ofMillis(1))
                     .until(() -> coupler.events().size() == opened);
-            manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+            manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
             peer.awaitResponse(Lane.MESSAGE);
         }
 
@@ -162,13 +162,13 @@ class CoupledDialTest {
 
     @Test
     void shouldTellThatTheDialIsGivenUpWhenItWaitsAndTheStreamIsClosed() {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         await().during(Duration.ofMillis(200)).until(() -> dials() == 1);
 
-        manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
 
         await().until(response::isClosed);
         await().untilAsserted(() -> assertThat(coupler.events())
@@ -180,7 +180,7 @@ class CoupledDialTest {
     void shouldTellOfTheRefusalOnceAndDialNoMoreWhenItIsRefused() {
         respondToMessageStream(
                 "HTTP/1.1 412 Precondition Failed\r\nX-Etcd-Cluster-ID: dead\r\nContent-Length: 20\r\n\r\ncluster ID mismatch\n");
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
 
         awaitEvents("refused message");
         await().during(Duration.ofMillis(300)).until(() -> dials() == 1);
@@ -192,7 +192,7 @@ class CoupledDialTest {
     void shouldTellOfTheRemovalWhenThePeerSaysSo() {
         respondToMessageStream(
                 "HTTP/1.1 410 Gone\r\nX-Etcd-Cluster-ID: c1\r\nX-Server-Version: 3.6.0\r\nContent-Length: 15\r\n\r\nremoved member\n");
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
 
         awaitEvents("refused message");
         assertThat(coupler.causes()).singleElement().isInstanceOf(RemovedMemberException.class);
@@ -203,7 +203,7 @@ class CoupledDialTest {
         respondToMessageStream("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
         for (int i = 1; i <= 5; i++) {
             int dials = i;
-            manager.streams().dial(REMOTE, StreamType.MESSAGE);
+            manager.dial(REMOTE, StreamType.MESSAGE);
             await().until(() -> coupler.events().size() == dials);
         }
 
@@ -214,10 +214,10 @@ class CoupledDialTest {
     @Test
     void shouldGiveUpTheDialWhenTheStreamIsClosedBeforeItsResponse() {
         peer.on(PULL_MESSAGE, (headers, in, out) -> in.transferTo(OutputStream.nullOutputStream()));
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         await().until(() -> dials() == 1);
 
-        manager.streams().close(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
+        manager.closeStream(REMOTE, StreamType.MESSAGE, Direction.INBOUND, BECAUSE);
 
         awaitEvents("refused message");
         assertThat(coupler.causes()).containsExactly(BECAUSE);
@@ -229,7 +229,7 @@ class CoupledDialTest {
     void shouldTellThatThereIsNoSuchPeer(String id) {
         manager.removePeer(REMOTE);
 
-        manager.streams().dial(MemberId.parse(id), StreamType.MESSAGE);
+        manager.dial(MemberId.parse(id), StreamType.MESSAGE);
 
         awaitEvents("refused message");
         assertThat(coupler.causes())
@@ -239,7 +239,7 @@ class CoupledDialTest {
 
     @Test
     void shouldTellOfTheEndWhenThePeerIsRemoved() {
-        manager.streams().dial(REMOTE, StreamType.MESSAGE);
+        manager.dial(REMOTE, StreamType.MESSAGE);
         ScriptedResponse response = peer.awaitResponse(Lane.MESSAGE);
         awaitEvents("opened message INBOUND");
 

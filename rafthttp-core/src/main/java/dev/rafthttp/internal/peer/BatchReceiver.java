@@ -1,8 +1,8 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.protocol.Refusal;
-import dev.rafthttp.internal.relay.Reopening;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;

@@ -8,7 +8,7 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.GroupEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;

@@ -34,19 +34,6 @@ public final class Messages {
         return group == Envelope.NO_GROUP ? rules.checkSent(message) : rules.checkSentInGroup(message);
     }
 
-    /** An upper estimate of the heap that a message occupies, in bytes. */
-    public static long heapBytes(Message message) {
-        return DecodedSize.heapBytes(message);
-    }
-
-    /**
-     * The bytes that a message counts as in the transport's queues: its serialized size, or half of its heap if that is
-     * more.
-     */
-    public static int weight(Message message) {
-        return DecodedSize.weight(message);
-    }
-
     /**
      * An upper estimate of the heap that {@link #parse} will need, in bytes, including {@code encoded}.
      *

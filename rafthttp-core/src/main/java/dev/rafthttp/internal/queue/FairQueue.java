@@ -3,6 +3,7 @@ package dev.rafthttp.internal.queue;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.protocol.Messages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -336,7 +337,7 @@ public final class FairQueue {
     }
 
     private static long sizeOf(Envelope envelope) {
-        return (long) Messages.weight(envelope.message()) + MESSAGE_BYTES;
+        return (long) DecodedSize.weight(envelope.message()) + MESSAGE_BYTES;
     }
 
     private long spaceFor(long size) {

@@ -54,7 +54,7 @@ public final class SnapshotSender {
         this.client = client;
     }
 
-    /** Implements {@code RaftTransport.sendSnapshot} or, if {@code inline}, {@code StreamControl.sendInlineSnapshot}. */
+    /** Implements {@code RaftTransport.sendSnapshot} or, if {@code inline}, {@code sendInlineSnapshot}. */
     public CompletionStage<Boolean> send(long group, Message message, SnapshotSource source, boolean inline) {
         SourceReader data = new SourceReader(source, environment.executor());
         int ofGroup;

@@ -5,9 +5,9 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LinkStatus;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.FatalErrors;
 import dev.rafthttp.internal.util.LimitedExecutor;
@@ -38,7 +38,7 @@ public final class RaftReports {
     private final Executor executor;
     private final Executor inTurn;
     private final Clock clock;
-    private final AtomicReference<@Nullable RemovalStatus> removal = new AtomicReference<>();
+    private final AtomicReference<@Nullable Removal> removal = new AtomicReference<>();
     private final Set<Drop> waitingDrops = ConcurrentHashMap.newKeySet();
 
     private record Drop(MemberId peer, long group, DropReason reason) {}
@@ -84,14 +84,14 @@ public final class RaftReports {
 
     /** A peer says that this member has been removed. Only the first call is reported. */
     public void removed(RemovedMemberException cause) {
-        RemovalStatus told = new RemovalStatus(cause.toldBy(), clock.now(), cause.getMessage());
+        Removal told = new Removal(cause.toldBy(), clock.now(), cause.getMessage());
         if (removal.compareAndSet(null, told)) {
             report("this member was removed", () -> raft.reportRemoved(cause));
         }
     }
 
     /** The first peer that said that this member has been removed, and its words; empty if no peer has said so. */
-    public Optional<RemovalStatus> removal() {
+    public Optional<Removal> removal() {
         return Optional.ofNullable(removal.get());
     }
 

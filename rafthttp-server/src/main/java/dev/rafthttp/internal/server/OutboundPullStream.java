@@ -1,9 +1,9 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.peer.StreamSink;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
-import dev.rafthttp.internal.relay.Reopening;
 import jakarta.servlet.AsyncContext;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;

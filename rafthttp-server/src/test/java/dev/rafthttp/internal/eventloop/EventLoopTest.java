@@ -10,6 +10,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.server.BuilderInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.PeerListener;
@@ -213,8 +214,9 @@ class EventLoopTest {
     }
 
     private JettyRaftTransport.Builder member(long id) {
-        return JettyRaftTransport.builder(new MemberId(id), new ClusterId(1))
-                .listen("127.0.0.1", 0)
-                .eventLoop(loop);
+        JettyRaftTransport.Builder builder =
+                JettyRaftTransport.builder(new MemberId(id), new ClusterId(1)).listen("127.0.0.1", 0);
+        ((BuilderInternals) builder).eventLoop(loop);
+        return builder;
     }
 }

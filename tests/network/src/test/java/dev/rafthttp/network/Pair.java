@@ -15,7 +15,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

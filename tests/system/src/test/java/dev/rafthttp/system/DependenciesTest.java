@@ -1,12 +1,15 @@
 package dev.rafthttp.system;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static dev.rafthttp.system.ShippedModule.CLASSES;
 import static dev.rafthttp.system.ShippedModule.in;
 
+import dev.rafthttp.internal.server.BuilderInternals;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,14 +27,21 @@ class DependenciesTest {
                 .check(CLASSES);
     }
 
+    /** Applications may share utilities with the library, but drive the transport through its API. See ADR 1. */
     @Test
-    void shouldUseInternalPackagesOnlyInTheLibraryAndTheRelay() {
+    void shouldUseTransportInternalsOnlyInLibraryAndRelay() {
         noClasses()
                 .that(not(in(
                         Set.of(ShippedModule.CORE, ShippedModule.CLIENT, ShippedModule.SERVER, ShippedModule.RELAY))))
                 .should()
-                .dependOnClassesThat()
-                .resideInAPackage("dev.rafthttp..internal..")
+                .dependOnClassesThat(resideInAnyPackage(
+                                "dev.rafthttp.internal.client..",
+                                "dev.rafthttp.internal.peer..",
+                                "dev.rafthttp.internal.relay..",
+                                "dev.rafthttp.internal.server..",
+                                "dev.rafthttp.internal.snapshot..",
+                                "dev.rafthttp.internal.stats..")
+                        .and(not(equivalentTo(BuilderInternals.class))))
                 .check(CLASSES);
     }
 

@@ -4,8 +4,8 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.PeerStatus.LinkStatus;
-import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
@@ -63,7 +63,7 @@ public final class Diagnosis {
     }
 
     /** A peer has reported that the sidecar's member was removed. */
-    public void removed(RemovalStatus removal) {
+    public void removed(Removal removal) {
         add(Kind.REMOVED, "This member has been removed from the cluster, according to " + name(removal.toldBy()));
     }
 

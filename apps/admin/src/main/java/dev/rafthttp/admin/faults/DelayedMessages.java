@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
@@ -37,7 +37,7 @@ final class DelayedMessages implements AutoCloseable {
      * @return false if there is no capacity
      */
     boolean keep(Message message, long nanos, Supplier<CompletionStage<Void>> later) {
-        long size = Messages.heapBytes(message);
+        long size = DecodedSize.heapBytes(message);
         long number = messages.incrementAndGet();
         if (bytes.addAndGet(size) > MAX_BYTES || number > MAX_MESSAGES) {
             release(size);

@@ -1,8 +1,8 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.internal.tls.TlsContexts;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
-import dev.rafthttp.support.Errors;
 import dev.rafthttp.tls.PeerTls;
 import java.io.Closeable;
 import javax.net.ssl.SSLContext;
@@ -50,7 +50,7 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
 
     @Override
     public void handshakeFailed(Event event, Throwable failure) {
-        log.warn("a TLS handshake with a client of the API failed: {}", Errors.describe(failure));
+        log.warn("a TLS handshake with a client of the API failed: {}", Failures.brief(failure));
     }
 
     @Override

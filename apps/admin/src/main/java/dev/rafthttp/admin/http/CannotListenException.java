@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -29,6 +29,6 @@ public final class CannotListenException extends CannotRunException {
 
     private static String reason(IOException cause) {
         Throwable root = cause.getCause() == null ? cause : cause.getCause();
-        return root.getMessage() == null ? Errors.describe(root) : root.getMessage();
+        return root.getMessage() == null ? Failures.brief(root) : root.getMessage();
     }
 }

@@ -5,7 +5,7 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.spi.PeerListener;
 import java.util.ArrayList;
 import java.util.HashMap;

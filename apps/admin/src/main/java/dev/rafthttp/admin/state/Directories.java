@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.state;
 
 import dev.rafthttp.admin.config.CannotRunException;
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -71,7 +71,7 @@ public final class Directories implements AutoCloseable {
         } catch (IOException e) {
             throw new CannotRunException(
                     option + " \"" + folder + "\": expected a directory that can be made and written, but "
-                            + Errors.describe(e),
+                            + Failures.brief(e),
                     e);
         }
     }

@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.StrictJson;
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -62,7 +62,7 @@ public final class JsonFile {
                 | ClassCastException
                 | NullPointerException e) {
             throw new StateFileException(
-                    file, "cannot be read: " + Errors.describe(e) + "; repair it, or move it away", e);
+                    file, "cannot be read: " + Failures.brief(e) + "; repair it, or move it away", e);
         }
     }
 
@@ -101,7 +101,7 @@ public final class JsonFile {
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
             DirectoryLock.sync(directory);
         } catch (IOException e) {
-            throw new StateFileException(file, "cannot be written: " + Errors.describe(e), e);
+            throw new StateFileException(file, "cannot be written: " + Failures.brief(e), e);
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.codec.DecodedSize;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -48,7 +48,7 @@ final class TapQueue implements PagedResponse.Pages {
         if (!filter.shows(message)) {
             return;
         }
-        int size = Messages.weight(message.message());
+        int size = DecodedSize.weight(message.message());
         synchronized (this) {
             if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
                 // The next page reports it, and the waiting messages have already asked for that page.

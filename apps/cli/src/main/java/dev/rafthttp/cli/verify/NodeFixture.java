@@ -4,9 +4,9 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.config.CannotRunException;
 import dev.rafthttp.admin.config.Storage;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.sidecar.Sidecar;
 import dev.rafthttp.sidecar.SidecarOptions;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ final class NodeFixture implements AutoCloseable {
         try {
             folder = Files.createTempDirectory("rafthttp-verify-node");
         } catch (IOException e) {
-            throw new CannotRunException("there is no directory for the sidecar: " + Errors.describe(e), e);
+            throw new CannotRunException("there is no directory for the sidecar: " + Failures.brief(e), e);
         }
         cluster = new SimulatedCluster(options.withStorage(Storage.in(folder.resolve("peers"))));
         sidecar = next(options);
@@ -119,7 +119,7 @@ final class NodeFixture implements AutoCloseable {
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
             file.setLength(bytes);
         } catch (IOException e) {
-            throw new CannotRunException("cannot create snapshot data: " + Errors.describe(e), e);
+            throw new CannotRunException("cannot create snapshot data: " + Failures.brief(e), e);
         }
         return SnapshotSource.of(path);
     }

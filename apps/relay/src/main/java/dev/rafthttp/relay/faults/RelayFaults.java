@@ -78,7 +78,7 @@ public final class RelayFaults {
         public void cut(Message message) {
             StreamType type = Lane.of(message.getType()) == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
             streams.apply(sender)
-                    .ifPresent(control -> control.close(
+                    .ifPresent(control -> control.closeStream(
                             receiver,
                             type,
                             Direction.OUTBOUND,

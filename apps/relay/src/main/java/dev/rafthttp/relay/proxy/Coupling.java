@@ -2,7 +2,7 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -318,7 +318,7 @@ final class Couplings {
         @Override
         public void close(Throwable cause) {
             streams.apply(link.to())
-                    .ifPresent(control -> control.close(link.from(), link.type(), Direction.INBOUND, cause));
+                    .ifPresent(control -> control.closeStream(link.from(), link.type(), Direction.INBOUND, cause));
         }
     }
 
@@ -345,7 +345,7 @@ final class Couplings {
         @Override
         public void close(Throwable cause) {
             streams.apply(link.from())
-                    .ifPresent(control -> control.close(link.to(), link.type(), Direction.OUTBOUND, cause));
+                    .ifPresent(control -> control.closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
         }
     }
 }

@@ -10,6 +10,7 @@ import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.server.BuilderInternals;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.relay.forwarding.Forwarder;
@@ -89,8 +90,8 @@ public final class MemberProxy implements AutoCloseable {
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
                 .scheduler(threads.timer())
-                .coupler(couplings.of(member.id(), crossing))
                 .receiveBudget(received);
+        ((BuilderInternals) builder).coupler(couplings.of(member.id(), crossing));
         uploads.ifPresent(builder::snapshots);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(crossing);
@@ -233,7 +234,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Sends a message of the member that it proxies. The stage waits for capacity in the lane. */
     CompletionStage<Void> send(Message message) {
-        return transport.streams().sendWithBackpressure(Envelope.of(message));
+        return internals.sendWithBackpressure(Envelope.of(message));
     }
 
     /** Sends the snapshots of the member that it proxies. */
@@ -248,7 +249,7 @@ public final class MemberProxy implements AutoCloseable {
 
     /** Opens and closes its streams, each together with its other half. */
     StreamControl streams() {
-        return transport.streams();
+        return internals;
     }
 
     /** The threads for which its traffic waits, by a description. */

@@ -7,7 +7,7 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.relay.Reopening;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
 import java.time.Duration;

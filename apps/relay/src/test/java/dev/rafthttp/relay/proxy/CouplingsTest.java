@@ -69,36 +69,6 @@ class CouplingsTest {
         }
 
         @Override
-        public boolean isRemote(MemberId member) {
-            return false;
-        }
-
-        @Override
-        public void stopReceiving() {
-            throw new AssertionError("a relay has no node");
-        }
-
-        @Override
-        public void startReceiving() {
-            throw new AssertionError("a relay has no node");
-        }
-
-        @Override
-        public CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data) {
-            throw new AssertionError("a relay has no node");
-        }
-
-        @Override
-        public boolean enqueue(Envelope envelope) {
-            throw new AssertionError("a relay has no groups");
-        }
-
-        @Override
-        public void flush(Envelope envelope) {
-            throw new AssertionError("a relay has no groups");
-        }
-
-        @Override
         public CompletionStage<Void> post(Envelope envelope, Runnable writing) {
             throw new UnsupportedOperationException();
         }
@@ -110,17 +80,12 @@ class CouplingsTest {
         }
 
         @Override
-        public void backlogFull(Envelope received) {
-            throw new AssertionError("nothing is received");
-        }
-
-        @Override
         public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
             throw new AssertionError("nothing is sent");
         }
 
         @Override
-        public void close(MemberId peer, StreamType lane, Direction direction, Throwable cause) {
+        public void closeStream(MemberId peer, StreamType lane, Direction direction, Throwable cause) {
             if (direction == Direction.OUTBOUND) {
                 closed.add(proxied + " to " + peer + " " + lane);
             }

@@ -3,13 +3,13 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.sidecarclient.internal.LocalConnector;
 import dev.rafthttp.sidecarclient.internal.NodeFrameEncoder;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.sidecarclient.internal.TrustedCa;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -336,7 +336,7 @@ public final class CallbackPoster implements NodeLink {
     }
 
     private static String describe(Result result) {
-        return status(result) == 0 ? Errors.describe(result.getFailure()) : "status " + status(result);
+        return status(result) == 0 ? Failures.brief(result.getFailure()) : "status " + status(result);
     }
 
     @Override

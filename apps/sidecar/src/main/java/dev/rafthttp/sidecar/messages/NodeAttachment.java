@@ -2,8 +2,8 @@ package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.Optional;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class NodeAttachment {
     private static final Logger LOG = LoggerFactory.getLogger(NodeAttachment.class);
 
-    private final StreamControl streams;
+    private final RaftTransport transport;
     private final long maxBytes;
     private final NodeCounters counters = new NodeCounters();
     private volatile @Nullable NodeInbox current;
@@ -45,10 +45,10 @@ public final class NodeAttachment {
      *
      * @param maxBytes the capacity of each inbox
      */
-    public NodeAttachment(StreamControl streams, long maxBytes) {
-        this.streams = streams;
+    public NodeAttachment(RaftTransport transport, long maxBytes) {
+        this.transport = transport;
         this.maxBytes = maxBytes;
-        streams.stopReceiving();
+        transport.stopReceiving();
     }
 
     /**
@@ -64,7 +64,7 @@ public final class NodeAttachment {
             inbox.close();
         } else {
             current = inbox;
-            streams.startReceiving();
+            transport.startReceiving();
             LOG.info("node attached");
         }
         return inbox;
@@ -82,7 +82,7 @@ public final class NodeAttachment {
         NodeInbox inbox = current;
         if (inbox != null) {
             // First, because closing the inbox resumes the streams that it has paused.
-            streams.stopReceiving();
+            transport.stopReceiving();
             current = null;
             LOG.info("node detached: {}; discarding {} queued messages", reason, inbox.size() + inbox.backpressured());
             inbox.close();
@@ -129,12 +129,12 @@ public final class NodeAttachment {
     /** Tells the sender's Raft about a message that the transport has acknowledged but the node will not get. */
     private void dropped(Envelope envelope) {
         if (envelope.group() != Envelope.NO_GROUP) {
-            streams.backlogFull(envelope);
+            transport.reportBacklogFull(envelope);
         } else {
             // Without groups, only a closed stream carries that news.
             StreamType type =
                     envelope.message().getType() == MessageType.MsgApp ? StreamType.MSGAPP : StreamType.MESSAGE;
-            streams.close(envelope.peer(), type, Direction.INBOUND, new IOException("the node rejected a message"));
+            transport.closeStream(envelope.peer(), type, Direction.INBOUND, new IOException("the node rejected a message"));
         }
     }
 

@@ -4,7 +4,7 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.protocol.Messages;
+import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.queue.FairQueue;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.util.ArrayDeque;
@@ -162,7 +162,7 @@ public final class NodeInbox {
     }
 
     private CompletionStage<Void> addWithBackpressure(Envelope envelope) {
-        int weight = Messages.weight(envelope.message());
+        int weight = DecodedSize.weight(envelope.message());
         Source source = Source.of(envelope);
         Share share = shares.computeIfAbsent(source, any -> new Share());
         queue.add(envelope);
@@ -291,7 +291,7 @@ public final class NodeInbox {
     private void poll(long capacity, List<Envelope> some, List<CompletableFuture<Void>> admitted) {
         for (long budget = capacity; budget > 0 && !isEmpty(); ) {
             Envelope envelope = Objects.requireNonNull(queue.poll());
-            int weight = Messages.weight(envelope.message());
+            int weight = DecodedSize.weight(envelope.message());
             if (envelope.group() != Envelope.NO_GROUP) {
                 messagesInGroups--;
             } else {

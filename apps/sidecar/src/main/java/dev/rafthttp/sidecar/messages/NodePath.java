@@ -3,11 +3,11 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.faults.FaultsApi;
 import dev.rafthttp.admin.faults.MessagePath;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 import java.util.concurrent.CompletionStage;
@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 
 /** The way of one message through the fault injector, from the node to a peer or from a peer to the node. */
 public record NodePath(
-        StreamControl streams,
+        RaftTransport transport,
         Direction direction,
         RoutedMessage routed,
         Supplier<CompletionStage<Void>> onward,
@@ -31,7 +31,7 @@ public record NodePath(
     public void cut(Message message) {
         MemberId peer = new MemberId(direction == Direction.OUTBOUND ? routed.to() : routed.from());
         StreamType type = routed.lane() == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE;
-        streams.close(peer, type, direction, new IOException("cut on purpose, by " + FaultsApi.PATH));
+        transport.closeStream(peer, type, direction, new IOException("cut on purpose, by " + FaultsApi.PATH));
     }
 
     @Override

@@ -3,8 +3,8 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.ConnectionWatch;
 import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
@@ -320,7 +320,7 @@ final class NodeReader implements Callback, NodeInbox.Listener {
             // The guard of all requests has logged an Error, with its trace.
             LOG.atWarn()
                     .setCause(cause instanceof Error ? null : cause)
-                    .log("reader at {} cannot be served: {}", address, Errors.describe(cause));
+                    .log("reader at {} cannot be served: {}", address, Failures.brief(cause));
         }
     }
 

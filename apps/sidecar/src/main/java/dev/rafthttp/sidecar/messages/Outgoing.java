@@ -5,6 +5,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.faults.FaultInjector;
 import dev.rafthttp.admin.json.MessageJson;
@@ -13,7 +14,6 @@ import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
 import dev.rafthttp.internal.protocol.Messages;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.peers.Peers;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends the node's messages to its peers, after checking them. Any thread. */
 public final class Outgoing {
     private final Peers peers;
-    private final StreamControl streams;
+    private final RaftTransport transport;
     private final Tap tap;
     private final RaftObserver raft;
     private final @Nullable FaultInjector faults;
@@ -49,13 +49,13 @@ public final class Outgoing {
     public Outgoing(
             MemberId member,
             Peers peers,
-            StreamControl streams,
+            RaftTransport transport,
             UnsentMessages unsent,
             SuspensionDetector suspension,
             Instruments instruments,
             long receiveBytes) {
         this.peers = peers;
-        this.streams = streams;
+        this.transport = transport;
         this.tap = instruments.tap();
         this.raft = instruments.raft();
         this.faults = instruments.faults().orElse(null);
@@ -89,7 +89,7 @@ public final class Outgoing {
     }
 
     private boolean isKnown(long id) {
-        return peers.isPeer(id) || (id != 0 && streams.isRemote(new MemberId(id)));
+        return peers.isPeer(id) || (id != 0 && transport.isRemote(new MemberId(id)));
     }
 
     /** What is wrong with a message that {@link #check} has refused, for the author of the node. */
@@ -129,7 +129,7 @@ public final class Outgoing {
         raft.saw(routed.group(), member.value(), routed.to(), routed.message());
         Envelope envelope = routed.toEnvelope();
         unflushed.add(envelope);
-        boolean isQueued = faults == null ? streams.enqueue(envelope) : enqueueWith(faults, routed, envelope);
+        boolean isQueued = faults == null ? transport.enqueue(envelope) : enqueueWith(faults, routed, envelope);
         if (isQueued) {
             tap.saw(routed);
         }
@@ -139,13 +139,13 @@ public final class Outgoing {
     private NodePath pathToPeer(RoutedMessage routed) {
         Supplier<CompletionStage<Void>> send = () -> {
             // If the queue is full, the transport drops the message and reports it.
-            if (streams.enqueue(routed.toEnvelope())) {
-                streams.flush(routed.toEnvelope());
+            if (transport.enqueue(routed.toEnvelope())) {
+                transport.flush(routed.toEnvelope());
             }
             return RaftCallback.TAKEN;
         };
         return new NodePath(
-                streams,
+                transport,
                 Direction.OUTBOUND,
                 routed,
                 send,
@@ -159,7 +159,7 @@ public final class Outgoing {
 
     /** Tells a group at a peer that the node has dropped its messages. */
     void overflow(long group, MemberId sender) {
-        streams.backlogFull(new Envelope(
+        transport.reportBacklogFull(new Envelope(
                 sender, group, Message.newBuilder().setType(MessageType.MsgApp).build()));
     }
 
@@ -173,14 +173,14 @@ public final class Outgoing {
         if (injector.fault(routed, routed.lane(), toPeer).isPresent()) {
             return true;
         }
-        boolean isQueued = streams.enqueue(envelope);
+        boolean isQueued = transport.enqueue(envelope);
         injector.passed(routed);
         return isQueued;
     }
 
     /** Lets the lanes of these messages be written, and empties the list. */
     void flush(List<Envelope> unflushed) {
-        unflushed.forEach(streams::flush);
+        unflushed.forEach(transport::flush);
         unflushed.clear();
     }
 

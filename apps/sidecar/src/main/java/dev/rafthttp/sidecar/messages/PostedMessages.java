@@ -11,10 +11,10 @@ import dev.rafthttp.admin.json.Documents;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -122,7 +122,7 @@ final class PostedMessages {
                 unreadable(
                         DropReason.SPOOL_FAILED,
                         outline,
-                        "cannot spool the snapshot in --snapshot-dir: " + Errors.describe(e));
+                        "cannot spool the snapshot in --snapshot-dir: " + Failures.brief(e));
             }
             return;
         }

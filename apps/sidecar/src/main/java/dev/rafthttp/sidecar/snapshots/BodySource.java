@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -60,7 +60,7 @@ final class BodySource implements SnapshotSource {
         }
         if (next != null && Content.Chunk.isFailure(next)) {
             throw new IOException(
-                    "the request with its data failed: " + Errors.describe(next.getFailure()), next.getFailure());
+                    "the request with its data failed: " + Failures.brief(next.getFailure()), next.getFailure());
         }
         return count == 0 && next != null ? -1 : count;
     }

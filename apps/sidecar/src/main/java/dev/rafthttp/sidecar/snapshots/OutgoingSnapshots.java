@@ -7,7 +7,7 @@ import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -15,7 +15,6 @@ import dev.rafthttp.sidecar.messages.LargeSnapshot;
 import dev.rafthttp.sidecar.messages.Outgoing;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -35,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 /** Sends the snapshots that the node posts, and limits how many are pending. Any thread. */
 public final class OutgoingSnapshots implements LargeSnapshot.Factory {
     private final RaftTransport transport;
-    private final StreamControl streams;
     private final Outgoing outgoing;
     private final SnapshotEvents events;
     private final SpoolSpace spools;
@@ -60,7 +58,6 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
      */
     public OutgoingSnapshots(
             RaftTransport transport,
-            StreamControl streams,
             Outgoing outgoing,
             SnapshotEvents events,
             FileSnapshotStore store,
@@ -69,7 +66,6 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
             int maxPostBytes,
             Executor executor) {
         this.transport = transport;
-        this.streams = streams;
         this.outgoing = outgoing;
         this.events = events;
         this.spools = new SpoolSpace(store);
@@ -179,7 +175,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                         .add(DropReason.QUEUE_FULL, routed, "too many pending snapshots (limit " + maxPending + ")");
                 return false;
             }
-            streams.sendInlineSnapshot(routed.toEnvelope(), data).whenComplete((uploaded, failure) -> {
+            transport.sendInlineSnapshot(routed.toEnvelope(), data).whenComplete((uploaded, failure) -> {
                 if (failure == null && !uploaded) {
                     loader.execute(() -> sendAsMessage(routed, progress));
                 } else {
@@ -210,7 +206,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                         .add(
                                 DropReason.SPOOL_FAILED,
                                 routed,
-                                "cannot read the spooled snapshot: " + Errors.describe(e));
+                                "cannot read the spooled snapshot: " + Failures.brief(e));
             } finally {
                 close();
                 progress.withdrawn();

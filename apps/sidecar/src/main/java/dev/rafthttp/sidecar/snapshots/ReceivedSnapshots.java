@@ -2,10 +2,10 @@ package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Stored;
 import dev.rafthttp.spi.SnapshotReceiver;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,7 +172,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("old snapshot data cannot be deleted: {}", Errors.describe(e));
+            LOG.warn("old snapshot data cannot be deleted: {}", Failures.brief(e));
         }
     }
 

@@ -2,7 +2,7 @@ package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.admin.http.RejectedRequestException;
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -49,7 +49,7 @@ public final class SourceDirectory {
             return SnapshotSource.of(FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS));
         } catch (IOException e) {
             throw new IllegalArgumentException(
-                    "file \"" + name + "\": expected one that can be read, but " + Errors.describe(e), e);
+                    "file \"" + name + "\": expected one that can be read, but " + Failures.brief(e), e);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecar.snapshots;
 
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -97,7 +97,7 @@ final class Spool implements SnapshotSource {
         } catch (IOException e) {
             fail(e);
         } catch (RuntimeException e) {
-            fail(new IOException("spooling failed: " + Errors.describe(e), e));
+            fail(new IOException("spooling failed: " + Failures.brief(e), e));
         }
     }
 
@@ -120,7 +120,7 @@ final class Spool implements SnapshotSource {
             LOG.info(
                     "snapshot data is not spooled from byte {} on, and cannot be sent again: {}",
                     written,
-                    Errors.describe(e));
+                    Failures.brief(e));
             return null;
         }
     }

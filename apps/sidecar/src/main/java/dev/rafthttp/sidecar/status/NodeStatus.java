@@ -4,8 +4,8 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
-import dev.rafthttp.RemovalStatus;
 import dev.rafthttp.TransportStatus;
+import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
@@ -46,7 +46,7 @@ public final class NodeStatus implements AdminApi.Subject {
             MemberId member,
             Optional<String> name,
             ClusterId cluster,
-            Optional<RemovalStatus> removed,
+            Optional<Removal> removed,
             String run,
             List<Problem> problems,
             RaftStatus raft,

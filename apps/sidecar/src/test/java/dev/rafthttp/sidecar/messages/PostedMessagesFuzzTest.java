@@ -13,7 +13,6 @@ import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.fixture.NoConnection;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.Parts;
 import dev.rafthttp.sidecar.peers.NodePeer;
@@ -159,9 +158,9 @@ public class PostedMessagesFuzzTest {
                 ConcurrentHashMap.newKeySet(),
                 List.of(new NodePeer(PEER, List.of(URI.create("http://127.0.0.1:1")), Dialect.PUSH)),
                 Path.of("no-such-folder"));
-        StreamControl streams =
-                Stubs.of(StreamControl.class, (method, given) -> !method.equals("enqueue") || OFFERED.add(given[0]));
+        RaftTransport transport =
+                Stubs.of(RaftTransport.class, (method, given) -> !method.equals("enqueue") || OFFERED.add(given[0]));
         NodeEvents events = new NodeEvents(new EventLog(), NODE, new MemberNames(Map.of()));
-        return Parts.outgoing(NODE, peers, streams, events);
+        return Parts.outgoing(NODE, peers, transport, events);
     }
 }

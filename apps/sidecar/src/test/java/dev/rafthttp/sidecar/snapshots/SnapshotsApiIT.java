@@ -13,7 +13,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.admin.events.EventLog;
 import dev.rafthttp.admin.http.ApiServer;
-import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.raftpb.Snapshot;
@@ -89,11 +88,10 @@ class SnapshotsApiIT {
                         new NodePeer(B, List.of(FreeUrls.next()), Dialect.PUSH),
                         new NodePeer(C, List.of(FreeUrls.next()), Dialect.PUSH)),
                 folder);
-        Outgoing outgoing = Parts.outgoing(A, peers, doing(StreamControl.class), events);
+        Outgoing outgoing = Parts.outgoing(A, peers, doing(RaftTransport.class), events);
         FileSnapshotStore files = new FileSnapshotStore(folder.resolve("snapshot-data"));
         snapshots = new OutgoingSnapshots(
                 transport,
-                doing(StreamControl.class),
                 outgoing,
                 new SnapshotEvents(events),
                 files,

@@ -1,7 +1,7 @@
 package dev.rafthttp.sidecarclient.internal;
 
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -128,7 +128,7 @@ public final class SidecarHttp implements AutoCloseable {
         try {
             return request.timeout(RESPONSE_SECONDS, TimeUnit.SECONDS).send();
         } catch (ExecutionException e) {
-            throw new IOException(Errors.describe(e), e);
+            throw new IOException(Failures.brief(e), e);
         } catch (TimeoutException e) {
             throw noResponse(e);
         }
@@ -178,7 +178,7 @@ public final class SidecarHttp implements AutoCloseable {
                 throw refused(headers.getStatus(), new String(refusal, StandardCharsets.UTF_8));
             }
         } catch (ExecutionException e) {
-            throw new IOException(Errors.describe(e), e);
+            throw new IOException(Failures.brief(e), e);
         } catch (TimeoutException e) {
             throw noResponse(e);
         }

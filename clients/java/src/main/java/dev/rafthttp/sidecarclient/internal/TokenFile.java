@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecarclient.internal;
 
-import dev.rafthttp.support.Errors;
+import dev.rafthttp.internal.util.Failures;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -46,7 +46,7 @@ public final class TokenFile implements Supplier<String> {
             last = tokenIn(path);
             lastProblem = "";
         } catch (IOException e) {
-            warnOnce(Errors.describe(e));
+            warnOnce(Failures.brief(e));
         }
         return last;
     }

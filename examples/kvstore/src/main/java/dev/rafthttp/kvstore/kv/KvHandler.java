@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.microraft.MemberEndpoint;
-import dev.rafthttp.support.Errors;
 import io.microraft.RaftEndpoint;
 import io.microraft.exception.IndeterminateStateException;
 import io.microraft.exception.NotLeaderException;
@@ -140,7 +139,7 @@ final class KvHandler extends Handler.Abstract {
         } else if (cause instanceof RaftException
                 || cause instanceof RejectedExecutionException
                 || cause instanceof IllegalStateException) {
-            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, Errors.describe(cause));
+            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, cause.toString());
         } else {
             Response.writeError(request, response, callback, cause);
         }

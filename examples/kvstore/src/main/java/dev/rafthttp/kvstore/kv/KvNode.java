@@ -11,7 +11,6 @@ import dev.rafthttp.microraft.MemberEndpoint;
 import dev.rafthttp.microraft.MicroRaftCallback;
 import dev.rafthttp.microraft.MicroRaftTransport;
 import dev.rafthttp.microraft.RaftpbMapping;
-import dev.rafthttp.support.Errors;
 import io.microraft.Ordered;
 import io.microraft.RaftConfig;
 import io.microraft.RaftNode;
@@ -188,7 +187,7 @@ public final class KvNode implements KvStore, AutoCloseable {
                         .orElseGet(() -> CompletableFuture.completedFuture(null)))
                 .orTimeout(LEADER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .exceptionally(failure -> {
-                    LOG.warn("member {} did not transfer its leadership: {}", id(), Errors.describe(failure));
+                    LOG.warn("member {} did not transfer its leadership: {}", id(), failure.toString());
                     return null;
                 });
     }

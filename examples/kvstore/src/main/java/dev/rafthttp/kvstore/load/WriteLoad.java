@@ -2,7 +2,6 @@ package dev.rafthttp.kvstore.load;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.kvstore.kv.KvStore;
-import dev.rafthttp.support.Errors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +50,7 @@ public final class WriteLoad {
                 failures.add("a write was never acknowledged");
             } else if (done.isCompletedExceptionally()) {
                 done.exceptionally(failure -> {
-                    failures.add("a writer failed: " + Errors.describe(failure));
+                    failures.add("a writer failed: " + failure);
                     return null;
                 });
             }

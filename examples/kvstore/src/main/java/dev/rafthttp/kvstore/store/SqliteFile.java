@@ -5,7 +5,6 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.kvstore.command.FatalException;
 import dev.rafthttp.kvstore.store.proto.DiskOwner;
-import dev.rafthttp.support.Errors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,7 +106,7 @@ final class SqliteFile implements AutoCloseable {
         } catch (IOException | SQLException failure) {
             throw new FatalException(
                     path + " cannot be used as this member's disk, or another process uses it: "
-                            + Errors.describe(failure),
+                            + failure,
                     failure);
         }
     }
@@ -157,7 +156,7 @@ final class SqliteFile implements AutoCloseable {
             }
         } catch (SQLException | InvalidProtocolBufferException failure) {
             throw new FatalException(
-                    path + " cannot be used as this member's disk: " + Errors.describe(failure), failure);
+                    path + " cannot be used as this member's disk: " + failure, failure);
         }
     }
 

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.relay;
+package dev.rafthttp.internal.error;
 
 /**
  * Why a stream has closed that is about to be opened again, with newer certificates. It is no failure, and is never

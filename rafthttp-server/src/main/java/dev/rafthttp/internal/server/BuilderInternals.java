@@ -1,0 +1,13 @@
+package dev.rafthttp.internal.server;
+
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.relay.StreamCoupler;
+
+/** Settings for the relay and the sidecar. Every {@code JettyRaftTransport.Builder} can be cast to this type. */
+public interface BuilderInternals {
+    /** Couples the transport's streams to those of another transport. */
+    void coupler(StreamCoupler coupler);
+
+    /** Serves the listen addresses on a loop that is shared with other connectors. */
+    void eventLoop(EventLoop loop);
+}

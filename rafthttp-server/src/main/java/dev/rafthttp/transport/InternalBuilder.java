@@ -1,0 +1,24 @@
+package dev.rafthttp.transport;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.eventloop.EventLoop;
+import dev.rafthttp.internal.relay.StreamCoupler;
+import dev.rafthttp.internal.server.BuilderInternals;
+
+/** Adds the settings that are not API to the builder. */
+final class InternalBuilder extends JettyRaftTransport.Builder implements BuilderInternals {
+    InternalBuilder(MemberId member, ClusterId cluster) {
+        super(member, cluster);
+    }
+
+    @Override
+    public void coupler(StreamCoupler coupler) {
+        this.coupler = coupler;
+    }
+
+    @Override
+    public void eventLoop(EventLoop loop) {
+        eventLoop = loop;
+    }
+}
