@@ -1112,13 +1112,13 @@ components:
             time: {$ref: "#/components/schemas/Time"}
         - title: peer-slow, peer-recovered
           type: object
-          required: [peer, score, delayNanos, usualNanos, lostStreams, time]
+          required: [peer, score, delayNanos, baselineNanos, lostStreams, time]
           additionalProperties: false
           properties:
             peer: {$ref: "#/components/schemas/Id"}
             score: {$ref: "#/components/schemas/SlowScore"}
             delayNanos: {$ref: "#/components/schemas/Count"}
-            usualNanos: {$ref: "#/components/schemas/Count"}
+            baselineNanos: {$ref: "#/components/schemas/Count"}
             lostStreams: {$ref: "#/components/schemas/Count"}
             time: {$ref: "#/components/schemas/Time"}
         - title: message-dropped
@@ -1245,11 +1245,11 @@ components:
             time: {$ref: "#/components/schemas/Time"}
         - title: member-removed
           type: object
-          required: [member, toldBy, reason, time]
+          required: [member, reportedBy, reason, time]
           additionalProperties: false
           properties:
             member: {$ref: "#/components/schemas/Id"}
-            toldBy: {$ref: "#/components/schemas/Id"}
+            reportedBy: {$ref: "#/components/schemas/Id"}
             reason:
               type: string
             time: {$ref: "#/components/schemas/Time"}
@@ -1529,10 +1529,10 @@ components:
     Removal:
       description: Present once a peer has reported that this member was removed from the cluster. The node must stop.
       type: object
-      required: [toldBy, since, reason]
+      required: [reportedBy, since, reason]
       additionalProperties: false
       properties:
-        toldBy: {$ref: "#/components/schemas/Id"}
+        reportedBy: {$ref: "#/components/schemas/Id"}
         since: {$ref: "#/components/schemas/Time"}
         reason:
           description: The peer's URL and response.
@@ -1575,7 +1575,7 @@ components:
         link:
           description: How long messages to the peer take. Absent until enough has been measured.
           type: object
-          required: [slow, score, delayNanos, usualNanos, lostStreams]
+          required: [slow, score, delayNanos, baselineNanos, lostStreams]
           additionalProperties: false
           properties:
             slow:
@@ -1584,7 +1584,7 @@ components:
             delayNanos:
               description: How long messages take now.
               $ref: "#/components/schemas/Count"
-            usualNanos:
+            baselineNanos:
               description: The shortest that they took in the last half hour to hour.
               $ref: "#/components/schemas/Count"
             lostStreams:
@@ -1640,7 +1640,7 @@ components:
         - batched
         - queuedMessages
         - queuedBytes
-        - underWay
+        - inFlight
         - sent
         - delivered
         - inDoubt
@@ -1659,7 +1659,7 @@ components:
           type: boolean
         queuedMessages: {$ref: "#/components/schemas/Count"}
         queuedBytes: {$ref: "#/components/schemas/Count"}
-        underWay:
+        inFlight:
           description: >-
             The number of messages that have left the queue, and that the peer has not confirmed yet. For a stream of
             etcd's dialect, only the messages that are being written. It is 0 once the stream is idle, because the peer

@@ -113,13 +113,13 @@ type Description struct {
 
 // RemovedError means that the member was removed from its cluster. Its ID must not be reused.
 type RemovedError struct {
-	// ToldBy is the member that reported the removal.
-	ToldBy uint64
-	Reason string
+	// ReportedBy is the member that reported the removal.
+	ReportedBy uint64
+	Reason     string
 }
 
 func (e *RemovedError) Error() string {
-	return fmt.Sprintf("this member was removed from the cluster, as reported by member %x: %s", e.ToldBy, e.Reason)
+	return fmt.Sprintf("this member was removed from the cluster, as reported by member %x: %s", e.ReportedBy, e.Reason)
 }
 
 // WrongSidecarError means that the sidecar belongs to another member.

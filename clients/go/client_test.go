@@ -182,7 +182,7 @@ func TestDrainingIsReported(t *testing.T) {
 func TestNodeIsStoppedWhenRemoved(t *testing.T) {
 	stopped := make(chan string, 2)
 	f := connected(t, func(c *Config) { c.Stop = func(err error) { stopped <- err.Error() } })
-	f.events <- sse("member-removed", `{"toldBy": "3", "reason": "gone"}`)
+	f.events <- sse("member-removed", `{"reportedBy": "3", "reason": "gone"}`)
 	f.expect(stopped, "this member was removed from the cluster, as reported by member 3: gone")
 }
 

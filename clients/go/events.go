@@ -35,7 +35,7 @@ func (id *decimalID) UnmarshalText(text []byte) error {
 // An event contains the fields of all events that the client handles.
 type event struct {
 	Status, Reason, Error string
-	Peer, ToldBy          hexID
+	Peer, ReportedBy      hexID
 	Group, Replica        decimalID
 	Groups                []decimalID
 }
@@ -113,6 +113,6 @@ func (s *session[M]) handleReport(name string, data event) {
 		}
 		s.reports.completeSnapshot(to, data.Status == "finish")
 	case "member-removed":
-		s.stop(&RemovedError{ToldBy: uint64(data.ToldBy), Reason: data.Reason})
+		s.stop(&RemovedError{ReportedBy: uint64(data.ReportedBy), Reason: data.Reason})
 	}
 }

@@ -30,10 +30,10 @@ pub enum Error {
 #[non_exhaustive]
 pub enum Stop {
     /// The member has been removed from its cluster. It must not come back with the same ID.
-    #[error("this member has been removed from the cluster, as member {told_by:x} says: {reason}")]
+    #[error("this member has been removed from the cluster, as member {reported_by:x} says: {reason}")]
     Removed {
         /// The member that says so.
-        told_by: u64,
+        reported_by: u64,
         /// What that member says.
         reason: String,
     },

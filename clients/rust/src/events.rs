@@ -102,7 +102,11 @@ impl EventHandler {
             // The missed events may include reports, which the end of the session replaces.
             "missed" => return Err(io::Error::other(format!("missed {} events", data["events"])).into()),
             "member-removed" => {
-                return Err(Stop::Removed { told_by: id(data, "toldBy")?, reason: text(data, "reason").into() }.into());
+                return Err(Stop::Removed {
+                    reported_by: id(data, "reportedBy")?,
+                    reason: text(data, "reason").into(),
+                }
+                .into());
             }
             _ => {}
         }

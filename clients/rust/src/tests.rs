@@ -473,7 +473,7 @@ fn stopped(tested: &Tested) -> Stop {
 fn a_removed_member_stops() {
     let fake = FakeSidecar::start();
     let tested = Tested::start(&fake);
-    let event = "id: 1\nevent: member-removed\ndata: {\"toldBy\": \"3\", \"reason\": \"gone\"}\n\n";
+    let event = "id: 1\nevent: member-removed\ndata: {\"reportedBy\": \"3\", \"reason\": \"gone\"}\n\n";
     fake.write(EVENTS, event);
     let wanted = "this member has been removed from the cluster, as member 3 says: gone";
     assert_eq!(stopped(&tested).to_string(), wanted);

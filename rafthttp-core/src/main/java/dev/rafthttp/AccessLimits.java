@@ -17,7 +17,7 @@ import java.util.List;
  * @param connectionsPerMember of one member, and so its streams and posts under way: 8 or more
  * @param headerTimeout in which the headers of a request must arrive, from its first byte on; for the first request, from the
  *     start of the connection, including a TLS handshake
- * @param bodyBytesPerSecond how fast a posted body must arrive, on average, after {@link #BODY_GRACE}; 0 for no minimum.
+ * @param bodyBytesPerSecond how fast a posted body must arrive, on average, after {@link #BODY_GRACE_PERIOD}; 0 for no minimum.
  *     Streams have no minimum
  * @param requestsPerSecond on average: from one address, of the requests that no member would send; and on one connection, of
  *     the GET requests. 1,000 may come in a row, and further ones have to wait. 0 for no limit. The posts of members have no limit
@@ -29,7 +29,7 @@ public record AccessLimits(
         int bodyBytesPerSecond,
         int requestsPerSecond) {
     /** How long a body may be slower. A connection that loses packets recovers within this time. */
-    public static final Duration BODY_GRACE = Duration.ofSeconds(10);
+    public static final Duration BODY_GRACE_PERIOD = Duration.ofSeconds(10);
 
     /** Two streams, etcd's four posts, a snapshot and a probe are eight for each member, and there are few dozens. */
     private static final int DEFAULT_CONNECTIONS = 4096;
@@ -45,22 +45,22 @@ public record AccessLimits(
     private static final int DEFAULT_REQUEST_RATE = 100;
 
     /** Of {@link #connections}. */
-    public static final int LEAST_CONNECTIONS = 16;
+    public static final int MIN_CONNECTIONS = 16;
 
     /** Of {@link #connectionsPerMember}. */
-    public static final int LEAST_PER_MEMBER = 8;
+    public static final int MIN_CONNECTIONS_PER_MEMBER = 8;
 
     /** The defaults in this JVM: 4,096 connections, but at most half of the files that the process may open; 80; 10 s; 1 KiB; 100. */
-    public static final AccessLimits OF_JVM = of(mostFiles());
+    public static final AccessLimits DEFAULT = of(mostFiles());
 
     /** @throws IllegalArgumentException if anything is out of its range; its message names every error */
     public AccessLimits {
         List<String> errors = new ArrayList<>();
-        if (connections < LEAST_CONNECTIONS) {
-            errors.add("connections " + connections + ": expected at least " + LEAST_CONNECTIONS);
+        if (connections < MIN_CONNECTIONS) {
+            errors.add("connections " + connections + ": expected at least " + MIN_CONNECTIONS);
         }
-        if (connectionsPerMember < LEAST_PER_MEMBER) {
-            errors.add("connections per member " + connectionsPerMember + ": expected at least " + LEAST_PER_MEMBER);
+        if (connectionsPerMember < MIN_CONNECTIONS_PER_MEMBER) {
+            errors.add("connections per member " + connectionsPerMember + ": expected at least " + MIN_CONNECTIONS_PER_MEMBER);
         }
         if (headerTimeout.isNegative() || headerTimeout.isZero()) {
             errors.add("header timeout " + headerTimeout + ": expected more than 0");
@@ -79,7 +79,7 @@ public record AccessLimits(
     /** The defaults of a process that may open so many files, connections among them. */
     static AccessLimits of(long files) {
         return new AccessLimits(
-                (int) Math.max(LEAST_CONNECTIONS, Math.min(DEFAULT_CONNECTIONS, files / 2)),
+                (int) Math.max(MIN_CONNECTIONS, Math.min(DEFAULT_CONNECTIONS, files / 2)),
                 DEFAULT_PER_MEMBER,
                 DEFAULT_HEADER_TIMEOUT,
                 DEFAULT_BODY_RATE,
@@ -122,12 +122,12 @@ public record AccessLimits(
     }
 
     /** How many connections unauthenticated clients may have. */
-    public int unauthenticated() {
+    public int unauthenticatedConnections() {
         return connections / 4;
     }
 
     /** How many connections unauthenticated clients may have from one address. */
-    public int unauthenticatedPerAddress() {
-        return unauthenticated() / 2;
+    public int unauthenticatedConnectionsPerAddress() {
+        return unauthenticatedConnections() / 2;
     }
 }

@@ -59,7 +59,7 @@ public record PeerStatus(
      * @param batched whether that stream goes as a series of finite posts, because a proxy does not let a long request pass
      * @param queuedMessages how many messages wait
      * @param queuedBytes their encoded size, in bytes
-     * @param underWay how many messages have left the queue, and are not confirmed yet; 0 once the stream is
+     * @param inFlight how many messages have left the queue, and are not confirmed yet; 0 once the stream is
      *     idle, because the peer never confirms what it drops. On a stream of
      *     {@link Dialect#ETCD}, how many are not written yet. Snapshots with data are not counted
      * @param sent how many messages were written to a stream or post, perhaps only in part. If no connection could be
@@ -82,7 +82,7 @@ public record PeerStatus(
             boolean batched,
             int queuedMessages,
             long queuedBytes,
-            long underWay,
+            long inFlight,
             long sent,
             long delivered,
             long inDoubt,
@@ -129,18 +129,18 @@ public record PeerStatus(
      * @param delayNanos how long a message takes now until the peer has confirmed it, in nanoseconds: the median of the
      *     last round trips of link heartbeats on the slower lane, and of how long messages waited before. In
      *     {@link Dialect#ETCD}, whose streams confirm nothing, the round trips are those of probes
-     * @param usualNanos the lowest delay of the last half hour to hour
+     * @param baselineNanos the lowest delay of the last half hour to hour
      * @param lostStreams how many streams were lost within the last 30 seconds with messages in doubt; at most 3.
      *     Streams that were lost within the same second count as one
      */
-    public record LinkStatus(boolean slow, double score, long delayNanos, long usualNanos, int lostStreams) {
+    public record LinkStatus(boolean slow, double score, long delayNanos, long baselineNanos, int lostStreams) {
         @Override
         public String toString() {
             return String.format(
                     Locale.ROOT,
                     "messages take %.1f ms, usually %.1f ms; %d streams lost with messages in doubt in 30 s",
                     delayNanos / 1e6,
-                    usualNanos / 1e6,
+                    baselineNanos / 1e6,
                     lostStreams);
         }
     }

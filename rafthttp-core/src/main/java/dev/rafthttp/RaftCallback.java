@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 public interface RaftCallback {
 
     /** A completed stage for {@link #process} to return without allocating. Any completed stage means the same. */
-    CompletionStage<Void> TAKEN = CompletableFuture.completedFuture(null);
+    CompletionStage<Void> ACCEPTED = CompletableFuture.completedFuture(null);
 
     /**
      * Takes one message. Must not block. The messages of one stream come in order. Different streams, posts and peers

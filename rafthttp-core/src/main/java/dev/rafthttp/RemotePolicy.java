@@ -15,10 +15,10 @@ import java.util.List;
 @FunctionalInterface
 public interface RemotePolicy {
     /** Accepts every sender that passes the checks, as etcd does. */
-    RemotePolicy ALLOW = (id, urls) -> true;
+    RemotePolicy ALLOW_ALL = (id, urls) -> true;
 
     /** Rejects every unknown sender. */
-    RemotePolicy DENY = (id, urls) -> false;
+    RemotePolicy DENY_ALL = (id, urls) -> false;
 
     /**
      * Decides about one sender. Called on any thread, and must not block. An exception rejects the sender.

@@ -6,17 +6,17 @@ package dev.rafthttp;
  * member's cluster in {@code X-Etcd-Cluster-ID}; otherwise it comes from a proxy or a web server, and does not count.
  */
 public final class RemovedMemberException extends RaftTransportException {
-    private final transient MemberId toldBy;
+    private final transient MemberId reportedBy;
 
-    /** @param toldBy the member that says so */
-    public RemovedMemberException(MemberId toldBy, String message) {
+    /** @param reportedBy the member that says so */
+    public RemovedMemberException(MemberId reportedBy, String message) {
         super(message);
-        this.toldBy = toldBy;
+        this.reportedBy = reportedBy;
     }
 
     /** The peer that says so. */
-    public MemberId toldBy() {
-        return toldBy;
+    public MemberId reportedBy() {
+        return reportedBy;
     }
 
     @Override

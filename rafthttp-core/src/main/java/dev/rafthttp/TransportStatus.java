@@ -17,9 +17,9 @@ public record TransportStatus(
     /**
      * The first report that this member was removed from the cluster.
      *
-     * @param toldBy the reporting peer
+     * @param reportedBy the reporting peer
      * @param since the time of the report
      * @param reason the peer's URL and response, in human-readable form
      */
-    public record Removal(MemberId toldBy, Instant since, String reason) {}
+    public record Removal(MemberId reportedBy, Instant since, String reason) {}
 }

@@ -66,7 +66,7 @@ public final class TwoMembers {
                 .listen("127.0.0.1", 0)
                 .build(envelope -> {
                     inbox.add(envelope.message());
-                    return RaftCallback.TAKEN;
+                    return RaftCallback.ACCEPTED;
                 });
         transport.start();
         return transport;

@@ -90,13 +90,13 @@ public interface PeerListener {
     /**
      * A stream to the peer was closed because of this member: its encoder, its sink or other code threw an exception.
      */
-    default void failed(Lane lane) {}
+    default void streamFailed(Lane lane) {}
 
     /** A stream from the peer was closed because its bytes were not frames. */
-    default void corrupt(Lane lane) {}
+    default void streamCorrupted(Lane lane) {}
 
     /** The peer became active, or is no longer active. */
-    default void active(boolean active) {}
+    default void activeChanged(boolean active) {}
 
     /** Raft was told that the peer is unreachable. */
     default void unreachable() {}

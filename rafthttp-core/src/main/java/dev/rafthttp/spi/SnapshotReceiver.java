@@ -58,7 +58,7 @@ public interface SnapshotReceiver {
      *
      * @param neededBytes what {@link #freeBytes} must return for the snapshot to continue
      */
-    default void makeSpace(long neededBytes) throws IOException {}
+    default void reclaimSpace(long neededBytes) throws IOException {}
 
     /**
      * Called before a snapshot's data is accepted. Default: admits all.

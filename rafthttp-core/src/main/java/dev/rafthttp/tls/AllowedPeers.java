@@ -37,12 +37,12 @@ public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
     }
 
     /** Allows certificates with one of these CNs; etcd's {@code --peer-cert-allowed-cn}. */
-    public static AllowedPeers withCommonName(String... commonNames) {
+    public static AllowedPeers ofCommonNames(String... commonNames) {
         return new AllowedPeers(List.of(commonNames), List.of());
     }
 
     /** Allows certificates for one of these hosts; etcd's {@code --peer-cert-allowed-hostname}. */
-    public static AllowedPeers withHostname(String... hostnames) {
+    public static AllowedPeers ofHostnames(String... hostnames) {
         return new AllowedPeers(List.of(), List.of(hostnames));
     }
 
@@ -52,19 +52,19 @@ public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
     }
 
     /** Why a certificate of the trusted CA is not allowed, in words; empty if it is. */
-    public Optional<String> refusal(X509Certificate certificate) {
+    public Optional<String> rejectionReason(X509Certificate certificate) {
         if (!commonNames.isEmpty()) {
             Optional<String> name = CertificateNames.commonName(certificate);
             return name.filter(commonNames::contains).isPresent()
                     ? Optional.empty()
-                    : refusal(certificate, "CNs", commonNames);
+                    : rejectionReason(certificate, "CNs", commonNames);
         }
         boolean isAllowed =
                 hostnames.isEmpty() || hostnames.stream().anyMatch(host -> CertificateNames.cover(certificate, host));
-        return isAllowed ? Optional.empty() : refusal(certificate, "host names", hostnames);
+        return isAllowed ? Optional.empty() : rejectionReason(certificate, "host names", hostnames);
     }
 
-    private static Optional<String> refusal(X509Certificate certificate, String kind, List<String> list) {
+    private static Optional<String> rejectionReason(X509Certificate certificate, String kind, List<String> list) {
         return Optional.of("none of the allowed " + kind + " " + CertificateNames.shortened(list.toString())
                 + " is in the certificate of " + CertificateNames.describe(certificate));
     }

@@ -87,18 +87,18 @@ public final class MemberBinding {
      *
      * @param urls where the member is reached
      */
-    public Optional<String> refusal(X509Certificate certificate, MemberId member, List<URI> urls) {
+    public Optional<String> rejectionReason(X509Certificate certificate, MemberId member, List<URI> urls) {
         boolean mayPass =
-                templates.isEmpty() || namesOf(member, urls).stream().anyMatch(name -> has(certificate, name));
+                templates.isEmpty() || expectedNames(member, urls).stream().anyMatch(name -> has(certificate, name));
         return mayPass
                 ? Optional.empty()
                 : Optional.of("the certificate of " + CertificateNames.describe(certificate) + " is not that of member "
-                        + member + ", which has the name " + expected(member, urls));
+                        + member + ", which has the name " + describeExpectedNames(member, urls));
     }
 
     /** The names that would bind a certificate to a member, for messages. One of them is enough. */
-    public String expected(MemberId member, List<URI> urls) {
-        return CertificateNames.shortened(String.join(" or ", namesOf(member, urls)));
+    public String describeExpectedNames(MemberId member, List<URI> urls) {
+        return CertificateNames.shortened(String.join(" or ", expectedNames(member, urls)));
     }
 
     /**
@@ -106,28 +106,28 @@ public final class MemberBinding {
      * member replaces the host, because SPIFFE certificates name no hosts.
      *
      * @param url the dialled URL. TLS has already compared the certificate with its host, unless {@link
-     *     #mayReplaceHost}
+     *     #hasUriTemplate}
      */
-    public Optional<String> refusalOfDialled(X509Certificate certificate, MemberId member, URI url) {
+    public Optional<String> serverRejectionReason(X509Certificate certificate, MemberId member, URI url) {
         List<URI> dialled = List.of(url);
-        if (!mayReplaceHost()) {
-            return templates.contains(HOST) ? Optional.empty() : refusal(certificate, member, dialled);
+        if (!hasUriTemplate()) {
+            return templates.contains(HOST) ? Optional.empty() : rejectionReason(certificate, member, dialled);
         }
-        boolean hasUri = namesOf(member, dialled).stream().anyMatch(name -> isUri(name) && has(certificate, name));
+        boolean hasUri = expectedNames(member, dialled).stream().anyMatch(name -> isUri(name) && has(certificate, name));
         String host = UrlHost.of(url).name();
         return hasUri || CertificateNames.isForHost(certificate, host)
-                ? refusal(certificate, member, dialled)
+                ? rejectionReason(certificate, member, dialled)
                 : Optional.of("the certificate of " + CertificateNames.describe(certificate) + " has neither the host "
                         + CertificateNames.shortened(host) + " nor a URI of member " + member);
     }
 
     /** Whether a URI may replace the host. If so, TLS itself must not check the host. */
-    public boolean mayReplaceHost() {
+    public boolean hasUriTemplate() {
         return templates.stream().anyMatch(MemberBinding::isUri);
     }
 
     /** The names that bind a certificate to a member at these URLs. One of them is enough. */
-    public List<String> namesOf(MemberId member, List<URI> urls) {
+    public List<String> expectedNames(MemberId member, List<URI> urls) {
         List<String> all = new ArrayList<>();
         for (String template : templates) {
             String named = template.replace(NAME, names.apply(member)).replace(ID, member.toString());

@@ -75,7 +75,7 @@ public record PeerTls(
     }
 
     /** This member has no certificate, and verifies the peers that it dials by these CAs. Only for dialling: its listener is plain. */
-    public static PeerTls trusting(Path trustedCaFile) {
+    public static PeerTls trustOnly(Path trustedCaFile) {
         return of(NO_FILE, NO_FILE).withTrustedCa(trustedCaFile);
     }
 
@@ -112,7 +112,7 @@ public record PeerTls(
      *
      * @throws IllegalArgumentException if peers that dial need no certificate
      */
-    public PeerTls allowing(AllowedPeers peers) {
+    public PeerTls withAllowedPeers(AllowedPeers peers) {
         return new PeerTls(
                 certFile, keyFile, trustedCaFile, clientCertAuth, peers, crlFile, binding, minVersion, renewal);
     }
@@ -123,7 +123,7 @@ public record PeerTls(
      *
      * @param file CRLs, one or more, in PEM or DER; at most 1 MiB
      */
-    public PeerTls refusingRevoked(Path file) {
+    public PeerTls withCrl(Path file) {
         return new PeerTls(
                 certFile,
                 keyFile,
@@ -140,7 +140,7 @@ public record PeerTls(
      * A copy that binds certificates to members by these names. Without this call, a member's certificate must name the
      * host in one of its URLs: {@link MemberBinding#BY_HOST}.
      */
-    public PeerTls boundBy(MemberBinding names) {
+    public PeerTls withBinding(MemberBinding names) {
         return new PeerTls(
                 certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, names, minVersion, renewal);
     }
@@ -156,7 +156,7 @@ public record PeerTls(
      *
      * @throws IllegalArgumentException if it is not positive
      */
-    public PeerTls renewingWithin(Duration time) {
+    public PeerTls withRenewal(Duration time) {
         return new PeerTls(
                 certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, minVersion, time);
     }

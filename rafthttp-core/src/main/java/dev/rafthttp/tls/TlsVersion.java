@@ -31,7 +31,7 @@ public enum TlsVersion {
     }
 
     /** The JSSE names of this version and all newer ones. */
-    public String[] andNewer() {
+    public String[] enabledProtocols() {
         return Arrays.stream(values())
                 .filter(version -> version.compareTo(this) >= 0)
                 .map(version -> "TLSv" + version.number)

@@ -28,7 +28,7 @@ class FileSnapshotStoreTest {
     private final List<Envelope> processed = new ArrayList<>();
     private final Path directory;
     private final FileSnapshotStore store;
-    private CompletionStage<Void> taken = RaftCallback.TAKEN;
+    private CompletionStage<Void> taken = RaftCallback.ACCEPTED;
 
     FileSnapshotStoreTest(@TempDir Path directory) {
         this.directory = directory;
@@ -121,7 +121,7 @@ class FileSnapshotStoreTest {
     void shouldTakeTheDataOfAnotherMemberWhenRaftDidNotTakeTheFirst() throws IOException {
         taken = CompletableFuture.failedFuture(new IllegalStateException("stopped"));
         assertThat(receive(0xa, 7, KEY, "of a")).isCompletedExceptionally();
-        taken = RaftCallback.TAKEN;
+        taken = RaftCallback.ACCEPTED;
 
         assertThat(receive(0xb, 7, KEY, "of b")).isCompleted();
     }

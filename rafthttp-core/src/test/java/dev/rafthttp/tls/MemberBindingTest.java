@@ -46,8 +46,8 @@ class MemberBindingTest {
     void shouldSpeakOnlyForItsMemberWhenItHasTheName(String template, String name) {
         X509Certificate certificate = certificate(name);
 
-        assertThat(named(template).refusal(certificate, ALPHA, URLS)).isEmpty();
-        assertThat(named(template).refusal(certificate, BETA, URLS_OF_BETA))
+        assertThat(named(template).rejectionReason(certificate, ALPHA, URLS)).isEmpty();
+        assertThat(named(template).rejectionReason(certificate, BETA, URLS_OF_BETA))
                 .get()
                 .asString()
                 .contains("is not that of member b2, which has the name ");
@@ -75,28 +75,28 @@ class MemberBindingTest {
                 "{name} | beta",
             })
     void shouldNotSpeakForAMemberWhenTheNameIsAnotherOrInAnotherPlace(String template, String name) {
-        assertThat(named(template).refusal(certificate(name), ALPHA, URLS)).isPresent();
+        assertThat(named(template).rejectionReason(certificate(name), ALPHA, URLS)).isPresent();
     }
 
     @Test
     void shouldSpeakForAllMembersWhenItIsForAllHosts() {
         X509Certificate shared = ca.issue("etcd", "10.0.0.1", "10.0.0.2").certificate();
 
-        assertThat(MemberBinding.BY_HOST.refusal(shared, ALPHA, URLS)).isEmpty();
-        assertThat(MemberBinding.BY_HOST.refusal(shared, BETA, URLS_OF_BETA)).isEmpty();
+        assertThat(MemberBinding.BY_HOST.rejectionReason(shared, ALPHA, URLS)).isEmpty();
+        assertThat(MemberBinding.BY_HOST.rejectionReason(shared, BETA, URLS_OF_BETA)).isEmpty();
     }
 
     @Test
     void shouldSpeakForTheHostThatIsItsCommonNameWhenItHasNoOtherNames() {
         X509Certificate old = ca.issueForUri("urn:any", "alpha.example.org").certificate();
 
-        assertThat(MemberBinding.BY_HOST.refusal(old, ALPHA, URLS)).isEmpty();
-        assertThat(MemberBinding.BY_HOST.refusal(old, BETA, URLS_OF_BETA)).isPresent();
+        assertThat(MemberBinding.BY_HOST.rejectionReason(old, ALPHA, URLS)).isEmpty();
+        assertThat(MemberBinding.BY_HOST.rejectionReason(old, BETA, URLS_OF_BETA)).isPresent();
     }
 
     @Test
     void shouldNameBothTheCertificateAndWhatItLacksWhenItIsRefused() {
-        assertThat(named("{host}", "CN={name}").refusal(certificate("CN=beta"), ALPHA, URLS))
+        assertThat(named("{host}", "CN={name}").rejectionReason(certificate("CN=beta"), ALPHA, URLS))
                 .get()
                 .asString()
                 .startsWith("the certificate of \"CN=beta\" (serial number ")
@@ -109,14 +109,14 @@ class MemberBindingTest {
         MemberBinding binding = named("spiffe://example.org/{name}");
         URI url = URLS.get(0);
 
-        assertThat(binding.mayReplaceHost()).isTrue();
-        assertThat(binding.refusalOfDialled(certificate("spiffe://example.org/alpha"), ALPHA, url))
+        assertThat(binding.hasUriTemplate()).isTrue();
+        assertThat(binding.serverRejectionReason(certificate("spiffe://example.org/alpha"), ALPHA, url))
                 .isEmpty();
-        assertThat(binding.refusalOfDialled(certificate("spiffe://example.org/beta"), ALPHA, url))
+        assertThat(binding.serverRejectionReason(certificate("spiffe://example.org/beta"), ALPHA, url))
                 .get()
                 .asString()
                 .endsWith("has neither the host 10.0.0.1 nor a URI of member a1");
-        assertThat(binding.refusalOfDialled(certificate("10.0.0.1"), ALPHA, url))
+        assertThat(binding.serverRejectionReason(certificate("10.0.0.1"), ALPHA, url))
                 .get()
                 .asString()
                 .endsWith("which has the name spiffe://example.org/alpha");
@@ -126,9 +126,9 @@ class MemberBindingTest {
     void shouldWantTheHostAsWellWhenNotTheUriButAnotherNameFits() {
         MemberBinding binding = named("spiffe://example.org/{name}", "CN={name}");
 
-        assertThat(binding.refusalOfDialled(certificate("CN=alpha"), ALPHA, URLS.get(0)))
+        assertThat(binding.serverRejectionReason(certificate("CN=alpha"), ALPHA, URLS.get(0)))
                 .isPresent();
-        assertThat(binding.refusalOfDialled(ca.issue("alpha", "10.0.0.1").certificate(), ALPHA, URLS.get(0)))
+        assertThat(binding.serverRejectionReason(ca.issue("alpha", "10.0.0.1").certificate(), ALPHA, URLS.get(0)))
                 .isEmpty();
     }
 

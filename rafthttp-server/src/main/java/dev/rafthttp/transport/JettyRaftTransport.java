@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  *         .peer(new MemberId(2), "http://10.0.0.2:2380")
  *         .build(envelope -> {
  *             inbox.add(envelope.message());
- *             return RaftCallback.TAKEN;
+ *             return RaftCallback.ACCEPTED;
  *         });
  * transport.start();
  * }</pre>
@@ -88,7 +88,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      *
      * @param context must be at the root, where peers expect {@code /raft}. The idle timeout of its server must exceed
      *     {@link Builder#streamTimeout}
-     * @throws IllegalStateException if {@link Builder#access} changes more than the minimum body rate
+     * @throws IllegalStateException if {@link Builder#accessLimits} changes more than the minimum body rate
      */
     void mountOn(ServletContextHandler context);
 
@@ -98,11 +98,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
      */
     Map<String, Executor> threads();
 
-    /** The number of connections that {@link Builder#access} closed, by reason, such as {@code slow_headers}. */
-    SortedMap<String, Long> refusedConnections();
+    /** The number of connections that {@link Builder#accessLimits} closed, by reason, such as {@code slow_headers}. */
+    SortedMap<String, Long> rejectedConnections();
 
     /** The number of responses with a status of 400 or above, by status. */
-    SortedMap<Integer, Long> refusedRequests();
+    SortedMap<Integer, Long> rejectedRequests();
 
     /**
      * The settings of a transport. Each method throws {@link IllegalArgumentException} for a value outside its range;
@@ -160,7 +160,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private @Nullable Integer maxPostBytes;
         private int maxQueueBytes = HeapLimits.OF_JVM.queueBytes();
         private @Nullable ReceiveBudget receiveBudget;
-        private AccessLimits access = AccessLimits.OF_JVM;
+        private AccessLimits access = AccessLimits.DEFAULT;
         private @Nullable Executor executor;
         @Nullable
         EventLoop eventLoop;
@@ -198,7 +198,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Sets the URLs that this member advertises. A member that does not know this one yet responds to them. Default:
          * the addresses of {@link #listen}, except for wildcard addresses such as {@code 0.0.0.0}.
          */
-        public Builder peerUrls(List<URI> urls) {
+        public Builder advertisedUrls(List<URI> urls) {
             peerUrls = urls.isEmpty() ? List.of() : PeerUrls.check(urls);
             return this;
         }
@@ -222,7 +222,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Decides which unknown senders become remotes. There are at most 16, and each expires within a minute after its
          * last message or stream. Default: any sender except one that was passed to {@link RaftTransport#removePeer}.
          */
-        public Builder remotes(RemotePolicy policy) {
+        public Builder remotePolicy(RemotePolicy policy) {
             remotePolicy = requireNonNull(policy, "policy");
             return this;
         }
@@ -260,7 +260,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          *
          * @param receiver normally a {@link dev.rafthttp.spi.FileSnapshotStore}
          */
-        public Builder snapshots(SnapshotReceiver receiver) {
+        public Builder snapshotReceiver(SnapshotReceiver receiver) {
             snapshots = requireNonNull(receiver, "receiver");
             return this;
         }
@@ -315,7 +315,7 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
          * Uses TLS only to dial peers with {@code https} URLs, instead of {@link #tls}. This member listens without
          * TLS, as it does behind a proxy that terminates TLS.
          *
-         * @param files without {@link PeerTls#clientCertAuth}; {@link PeerTls#trusting} if this member needs no
+         * @param files without {@link PeerTls#clientCertAuth}; {@link PeerTls#trustOnly} if this member needs no
          *     certificate. They are reloaded when they change
          * @throws TlsFileException if a file cannot be used
          */
@@ -447,9 +447,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
 
         /**
          * Limits connections and requests on the transport's own server. Without {@link #listen}, only the minimum body
-         * rate may differ from the default, {@link AccessLimits#OF_JVM}.
+         * rate may differ from the default, {@link AccessLimits#DEFAULT}.
          */
-        public Builder access(AccessLimits limits) {
+        public Builder accessLimits(AccessLimits limits) {
             access = requireNonNull(limits, "limits");
             return this;
         }

@@ -44,7 +44,7 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
 
     /** Whether limits differ from the defaults in more than the body rate, which the servlets enforce themselves. */
     static boolean needsOwnServer(AccessLimits access) {
-        return !access.equals(AccessLimits.OF_JVM.withBodyBytesPerSecond(access.bodyBytesPerSecond()));
+        return !access.equals(AccessLimits.DEFAULT.withBodyBytesPerSecond(access.bodyBytesPerSecond()));
     }
 
     @Override
@@ -75,12 +75,12 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     }
 
     @Override
-    public SortedMap<String, Long> refusedConnections() {
+    public SortedMap<String, Long> rejectedConnections() {
         return server.refusedConnections();
     }
 
     @Override
-    public SortedMap<Integer, Long> refusedRequests() {
+    public SortedMap<Integer, Long> rejectedRequests() {
         return server.refusedRequests();
     }
 

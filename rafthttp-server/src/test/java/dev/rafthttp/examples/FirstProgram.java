@@ -32,7 +32,7 @@ public class FirstProgram {
                     System.out.println(
                             "member " + id + " received " + envelope.message().getType());
                     received.countDown();
-                    return RaftCallback.TAKEN;
+                    return RaftCallback.ACCEPTED;
                 });
     }
 }

@@ -76,7 +76,7 @@ class GroupsIT {
         public CompletionStage<Void> process(Envelope envelope) {
             of(envelope.group()).add(envelope.message());
             CompletableFuture<Void> stall = stalled.get(envelope.group());
-            return stall == null ? TAKEN : stall;
+            return stall == null ? ACCEPTED : stall;
         }
 
         Queue<Message> of(long group) {
@@ -106,7 +106,7 @@ class GroupsIT {
                         .groups(true)
                         .maxQueueBytes(16 << 20)
                         .receiveBudget(new ReceiveBudget(64 << 20))
-                        .snapshots(new FileSnapshotStore(folder.resolve(id.toString())))
+                        .snapshotReceiver(new FileSnapshotStore(folder.resolve(id.toString())))
                         .streamTimeout(LIMIT)
                         .unreachableTimeout(LIMIT))
                 .build(callback);
@@ -265,7 +265,7 @@ class GroupsIT {
         LongStream.range(0, 5).forEach(index -> sendRound(1, 1, app(index, ByteString.EMPTY)));
         sendRound(2, 2, app(0, ByteString.EMPTY));
         awaitInEach(2, 2, 1);
-        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).underWay() == 0);
+        await().atMost(LIMIT).until(() -> lane(Lane.MSGAPP).inFlight() == 0);
 
         proxy.close();
         await().atMost(LIMIT).until(() -> !lane(Lane.MSGAPP).attached());
@@ -352,7 +352,7 @@ class GroupsIT {
         connect(
                 envelope -> {
                     plain.add(envelope.message());
-                    return RaftCallback.TAKEN;
+                    return RaftCallback.ACCEPTED;
                 },
                 HttpProxy.Chunked.PASSED,
                 options -> options.groups(false));

@@ -53,7 +53,7 @@ class LargeSnapshotIT {
                     received[0] = in.transferTo(OutputStream.nullOutputStream());
                     received[1] = in.getChecksum().getValue();
                 }
-                return RaftCallback.TAKEN;
+                return RaftCallback.ACCEPTED;
             });
             try (JettyRaftTransport from = member(1, new FileSnapshotStore(Path.of(args[0], "sender")));
                     JettyRaftTransport to = member(2, receiver)) {
@@ -77,7 +77,7 @@ class LargeSnapshotIT {
             JettyRaftTransport transport = JettyRaftTransport.builder(new MemberId(id), new ClusterId(0xcafe))
                     .unreachableTimeout(Duration.ofSeconds(30))
                     .listen("127.0.0.1", 0)
-                    .snapshots(receiver)
+                    .snapshotReceiver(receiver)
                     .build(new RecordingCallback());
             transport.start();
             return transport;

@@ -178,7 +178,7 @@ class MemberIdentityIT {
         Files.writeString(own.resolve("svid_key.pem"), issued.keyPem());
         Files.writeString(own.resolve("bundle.pem"), ca.pem());
         return PeerTls.mutual(own.resolve("svid.pem"), own.resolve("svid_key.pem"), own.resolve("bundle.pem"))
-                .boundBy(MemberBinding.byName("spiffe://example.org/member/{id}"));
+                .withBinding(MemberBinding.byName("spiffe://example.org/member/{id}"));
     }
 
     @ParameterizedTest

@@ -66,7 +66,7 @@ final class MisbehavingGroups implements RaftCallback {
         if (envelope.group() >= FIRST_HEALTHY) {
             return CompletableFuture.runAsync(healthyTaken::incrementAndGet);
         }
-        return behavior == Behavior.STALLED ? never : TAKEN;
+        return behavior == Behavior.STALLED ? never : ACCEPTED;
     }
 
     @Override

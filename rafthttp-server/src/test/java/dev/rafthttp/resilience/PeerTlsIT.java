@@ -135,7 +135,7 @@ class PeerTlsIT {
         SnapshotReceiver receiver = new TestReceiver(folder, (snapshot, data) -> {
             checksum.update(Files.readAllBytes(data));
             bytes.set(Files.size(data));
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         });
         try (JettyRaftTransport from = transport(
                         1, ca.mutual(folder, "one", "127.0.0.1"), new FileSnapshotStore(folder.resolve("sender")));
@@ -159,7 +159,7 @@ class PeerTlsIT {
                 .tls(tls)
                 .unreachableTimeout(LIMIT)
                 .listen("127.0.0.1", 0)
-                .snapshots(receiver)
+                .snapshotReceiver(receiver)
                 .build(new RecordingCallback());
         transport.start();
         return transport;
@@ -255,7 +255,7 @@ class PeerTlsIT {
     @Test
     void shouldRefuseAPeerThatIsNotAllowedAndKeepTheStreamOfOneThatIs() {
         TestMember one =
-                member(1, ca.mutual(folder, "one", "127.0.0.1").allowing(AllowedPeers.withCommonName("one", "two")));
+                member(1, ca.mutual(folder, "one", "127.0.0.1").withAllowedPeers(AllowedPeers.ofCommonNames("one", "two")));
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestMember three = member(3, ca.mutual(folder, "three", "127.0.0.1", "three.example.org"));
         one.transport().addPeer(two.id(), List.of(two.url()));
@@ -291,7 +291,7 @@ class PeerTlsIT {
         Path list = folder.resolve("revoked.pem");
         PeerTls revoked = ca.mutual(folder, "three", "127.0.0.1");
         Files.writeString(list, TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1").refusingRevoked(list));
+        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1").withCrl(list));
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestMember three = member(3, revoked);
         one.transport().addPeer(two.id(), List.of(two.url()));

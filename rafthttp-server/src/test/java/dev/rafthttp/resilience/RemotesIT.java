@@ -63,7 +63,7 @@ class RemotesIT {
             @Override
             public CompletionStage<Void> process(Envelope envelope) {
                 received.add(envelope);
-                return TAKEN;
+                return ACCEPTED;
             }
 
             @Override
@@ -142,15 +142,15 @@ class RemotesIT {
         JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
         PeerTls tls = ca.mutual(directory, "two", certifiedHost);
 
-        assertRejected(startLeader(member(TWO).tls(tls).peerUrls(List.of(advertised)), follower), follower);
+        assertRejected(startLeader(member(TWO).tls(tls).advertisedUrls(List.of(advertised)), follower), follower);
     }
 
     @Test
     void shouldRejectClientWithoutCertificate() throws IOException {
         JettyRaftTransport follower = start(member(ONE).tls(ca.mutual(directory, "one", "127.0.0.1")));
         JettyRaftTransport.Builder anonymous = member(TWO)
-                .dialTls(PeerTls.trusting(directory.resolve("one-ca.pem")))
-                .peerUrls(List.of(URI.create("https://127.0.0.1:1")));
+                .dialTls(PeerTls.trustOnly(directory.resolve("one-ca.pem")))
+                .advertisedUrls(List.of(URI.create("https://127.0.0.1:1")));
 
         assertRejected(startLeader(anonymous, follower), follower);
     }
@@ -182,7 +182,7 @@ class RemotesIT {
 
     @Test
     void shouldRejectMemberWhenRemotesAreDisabled() {
-        JettyRaftTransport follower = start(member(ONE).remotes(RemotePolicy.DENY));
+        JettyRaftTransport follower = start(member(ONE).remotePolicy(RemotePolicy.DENY_ALL));
 
         assertRejected(startLeader(member(TWO), follower), follower);
     }
@@ -194,7 +194,7 @@ class RemotesIT {
         assertExchange(leader, follower, Envelope.NO_GROUP);
         JettyRaftTransport.Builder other = member(TWO)
                 .tls(ca.mutual(directory, "other", "localhost"))
-                .peerUrls(List.of(URI.create("https://localhost:1")));
+                .advertisedUrls(List.of(URI.create("https://localhost:1")));
 
         JettyRaftTransport impostor = startLeader(other, follower);
 
@@ -213,7 +213,7 @@ class RemotesIT {
         try (SocketServer advertised = SocketServer.bind(0)) {
             advertised.start(socket -> {});
             JettyRaftTransport follower = start(member(ONE).streamTimeout(Duration.ofMillis(600)));
-            JettyRaftTransport leader = startLeader(member(TWO).peerUrls(List.of(advertised.url())), follower);
+            JettyRaftTransport leader = startLeader(member(TWO).advertisedUrls(List.of(advertised.url())), follower);
             await().until(() -> !follower.status().peers().isEmpty());
 
             leader.close();

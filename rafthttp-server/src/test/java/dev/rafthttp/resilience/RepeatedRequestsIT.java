@@ -62,7 +62,7 @@ class RepeatedRequestsIT {
     private void startReceiver() {
         receiver = JettyRaftTransport.builder(RECEIVER, CLUSTER)
                 .listen("127.0.0.1", 0)
-                .snapshots(new FileSnapshotStore(directory, Long.MAX_VALUE))
+                .snapshotReceiver(new FileSnapshotStore(directory, Long.MAX_VALUE))
                 .build(raft);
         receiver.addPeer(SENDER, NOWHERE);
         receiver.start();

@@ -116,7 +116,7 @@ class SnapshotUploadIT {
 
     private JettyRaftTransport startFollower() {
         JettyRaftTransport started =
-                member(FOLLOWER).listen("127.0.0.1", 0).snapshots(store).build(followerRaft);
+                member(FOLLOWER).listen("127.0.0.1", 0).snapshotReceiver(store).build(followerRaft);
         started.addPeer(LEADER, List.of(NOWHERE));
         started.start();
         proxy.target = started.urls().get(0);

@@ -110,7 +110,7 @@ final class TestMember implements RaftCallback, AutoCloseable {
             return backpressure.take(message);
         }
         read.get().add(message);
-        return TAKEN;
+        return ACCEPTED;
     }
 
     @Override

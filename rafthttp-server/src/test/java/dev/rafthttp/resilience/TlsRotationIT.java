@@ -74,10 +74,10 @@ class TlsRotationIT {
         TestMember member = new TestMember(
                 id,
                 load::received,
-                config -> config.tls(files.files().renewingWithin(RENEWAL))
+                config -> config.tls(files.files().withRenewal(RENEWAL))
                         .peerDialect(dialect)
                         // Unused connections with earlier certificates are closed after some seconds.
-                        .access(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0, 0))
+                        .accessLimits(new AccessLimits(4096, 2000, Duration.ofSeconds(30), 0, 0))
                         .streamTimeout(PATIENCE)
                         .unreachableTimeout(PATIENCE));
         members.add(member);
@@ -109,7 +109,7 @@ class TlsRotationIT {
         Path list = folder.resolve("revoked.pem");
         Files.writeString(list, TestCa.pem(ca.revoke()));
         PeerTls stolen = ca.mutual(folder, "three", "127.0.0.1");
-        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1").refusingRevoked(list));
+        TestMember one = member(1, ca.mutual(folder, "one", "127.0.0.1").withCrl(list));
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestMember three = member(3, stolen);
         connect(one, two);

@@ -33,7 +33,7 @@ class TwoProcessesIT {
                 2,
                 (lane, message) -> {},
                 // A post that cannot connect in time has no response.
-                builder -> builder.peerUrls(List.of(URI.create(url))).unreachableTimeout(Duration.ofSeconds(20)));
+                builder -> builder.advertisedUrls(List.of(URI.create(url))).unreachableTimeout(Duration.ofSeconds(20)));
     }
 
     @AfterEach

@@ -71,10 +71,10 @@ class DiallingIT {
 
     private UnaryOperator<JettyRaftTransport.Builder> tls(String kind) throws IOException {
         Path trusted = caFile();
-        SSLContext context = TlsContexts.load(PeerTls.trusting(trusted));
+        SSLContext context = TlsContexts.load(PeerTls.trustOnly(trusted));
         PeerTls own = ca.mutual(folder, "a", "127.0.0.1");
         return builder -> switch (kind) {
-            case "ca" -> builder.dialTls(PeerTls.trusting(trusted));
+            case "ca" -> builder.dialTls(PeerTls.trustOnly(trusted));
             case "context" -> builder.dialTls(context);
             case "certificate" ->
                 builder.dialTls(new PeerTls(
@@ -143,7 +143,7 @@ class DiallingIT {
         Path trusted = Files.writeString(folder.resolve("trusted.pem"), new TestCa("other").pem());
         PeerTls ofB = ca.mutual(folder, "b", "127.0.0.1");
         JettyRaftTransport a =
-                start(A, builder -> builder.dialTls(PeerTls.trusting(trusted).renewingWithin(Duration.ofMillis(400))));
+                start(A, builder -> builder.dialTls(PeerTls.trustOnly(trusted).withRenewal(Duration.ofMillis(400))));
         JettyRaftTransport b = start(B, builder -> builder.tls(PeerTls.of(ofB.certFile(), ofB.keyFile())));
         b.addPeer(A, a.urls());
         a.addPeer(B, b.urls());
@@ -168,7 +168,7 @@ class DiallingIT {
         TunnelProxy proxy = new TunnelProxy();
         running.add(proxy);
         PeerTls ofB = ca.mutual(folder, "b", "b.invalid");
-        PeerTls trusting = PeerTls.trusting(caFile());
+        PeerTls trusting = PeerTls.trustOnly(caFile());
         JettyRaftTransport a =
                 start(A, builder -> builder.forwardProxy(proxy.url()).dialTls(trusting));
         JettyRaftTransport b = start(
@@ -211,7 +211,7 @@ class DiallingIT {
     @Test
     void shouldRefuseOptionsWhenTheListenerWouldNotDoWhatTheySay() throws IOException {
         PeerTls mutual = ca.mutual(folder, "a", "127.0.0.1");
-        PeerTls trusting = PeerTls.trusting(caFile());
+        PeerTls trusting = PeerTls.trustOnly(caFile());
 
         assertRefused(builder -> builder.dialTls(mutual), "a plain listener cannot check one");
         assertRefused(builder -> builder.tls(trusting), "listening with TLS needs a certificate");

@@ -196,8 +196,8 @@ class UserCodeIT {
                 // A close that waits for its own thread fails the test, instead of giving up.
                 .closeTimeout(LIMIT.multipliedBy(20))
                 .listener(spy(TransportListener.class, listener))
-                .remotes(spy(RemotePolicy.class, (id, urls) -> false))
-                .snapshots(spy(SnapshotReceiver.class, new FileSnapshotStore(directory)));
+                .remotePolicy(spy(RemotePolicy.class, (id, urls) -> false))
+                .snapshotReceiver(spy(SnapshotReceiver.class, new FileSnapshotStore(directory)));
         if (call == Call.CLOSE_ON_USERS_EXECUTOR) {
             builder.executor(usersExecutor);
         }
@@ -211,14 +211,14 @@ class UserCodeIT {
     private static JettyRaftTransport.Builder builder(MemberId id, URI url) {
         return JettyRaftTransport.builder(id, CLUSTER)
                 .listen(url.getHost(), url.getPort())
-                .peerUrls(List.of(url))
+                .advertisedUrls(List.of(url))
                 .groups(true);
     }
 
     private JettyRaftTransport other(MemberId id, URI url) {
         JettyRaftTransport transport = builder(id, url)
                 .peer(A, urlA.toString())
-                .snapshots(new FileSnapshotStore(directory.resolve("others").resolve(id.toString())))
+                .snapshotReceiver(new FileSnapshotStore(directory.resolve("others").resolve(id.toString())))
                 .build(new RaftCallback() {
                     @Override
                     public CompletionStage<Void> process(Envelope envelope) {
@@ -237,7 +237,7 @@ class UserCodeIT {
 
     private CompletionStage<Void> take(Envelope envelope) {
         received.add(envelope.message().getIndex());
-        return RaftCallback.TAKEN;
+        return RaftCallback.ACCEPTED;
     }
 
     private <T> T spy(Class<T> type, T target) {

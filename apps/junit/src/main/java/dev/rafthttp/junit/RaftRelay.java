@@ -179,7 +179,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     public RaftTransport transport(String member, RaftCallback node) {
         URI listen = target(member);
         RaftTransport transport = JettyRaftTransport.builder(id(member), cluster())
-                .peerUrls(List.of(frontend(member)))
+                .advertisedUrls(List.of(frontend(member)))
                 .listen(listen.getHost(), listen.getPort())
                 .build(node);
         for (String other : members.keySet()) {

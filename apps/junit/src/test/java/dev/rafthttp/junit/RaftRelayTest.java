@@ -51,7 +51,7 @@ class RaftRelayTest {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
             come.add(envelope.message());
-            return TAKEN;
+            return ACCEPTED;
         }
 
         @Override

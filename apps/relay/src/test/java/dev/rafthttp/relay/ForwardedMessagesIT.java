@@ -132,7 +132,7 @@ class ForwardedMessagesIT {
     private JettyRaftTransport member(MemberId id, Map<MemberId, URI> frontends, RecordingCallback inbox) {
         URI target = targets.get(id);
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .peerUrls(List.of(frontends.get(id)))
+                .advertisedUrls(List.of(frontends.get(id)))
                 .peerDialect(Dialect.ETCD)
                 .listen(target.getHost(), target.getPort())
                 .build(inbox);

@@ -111,7 +111,7 @@ class GoldenRelayIT {
         Thread writing = new Thread(() -> write(golden, raft), "writer");
         writing.start();
         try (JettyRaftTransport member = JettyRaftTransport.builder(READER, Relays.CLUSTER)
-                .peerUrls(List.of(frontendOfReader))
+                .advertisedUrls(List.of(frontendOfReader))
                 .peerDialect(Dialect.ETCD)
                 // Only the first stream brings the capture, so no dial may be given up.
                 .unreachableTimeout(Duration.ofSeconds(20))

@@ -63,7 +63,7 @@ class MembersFileTest {
                 ALONE.cluster(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional.of(PeerTls.trusting(folder)),
+                Optional.of(PeerTls.trustOnly(folder)),
                 PeerPaths.ETCD,
                 true,
                 Optional.empty());

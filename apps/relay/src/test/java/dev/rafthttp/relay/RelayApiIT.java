@@ -332,7 +332,7 @@ class RelayApiIT {
                             json(ask("GET", "/v1/status", "")).getAsJsonArray("removed"))
                     .satisfiesExactly(
                             told -> assertThat(told.toString())
-                                    .startsWith("{\"member\":\"a\",\"toldBy\":\"b\",\"since\":\"20")
+                                    .startsWith("{\"member\":\"a\",\"reportedBy\":\"b\",\"since\":\"20")
                                     .contains("peer b at " + b.url()),
                             deleted -> assertThat(deleted.toString())
                                     .startsWith("{\"member\":\"c\",\"since\":\"20")

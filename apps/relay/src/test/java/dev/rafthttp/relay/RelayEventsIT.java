@@ -73,7 +73,7 @@ class RelayEventsIT {
     /** An etcd member, as far as its transport goes. */
     private JettyRaftTransport startMember(MemberId id, URI listen) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .peerUrls(List.of(frontends.get(id)))
+                .advertisedUrls(List.of(frontends.get(id)))
                 .peerDialect(Dialect.ETCD)
                 .listen(listen.getHost(), listen.getPort())
                 .build(new RecordingCallback());

@@ -35,7 +35,7 @@ class RelayOutageIT {
         JettyRaftTransport transport = JettyRaftTransport.builder(member.id(), Relays.CLUSTER)
                 .peerDialect(Dialect.ETCD)
                 .listen(member.nextHop().getHost(), member.nextHop().getPort())
-                .build(envelope -> RaftCallback.TAKEN);
+                .build(envelope -> RaftCallback.ACCEPTED);
         members.stream()
                 .filter(other -> !other.equals(member))
                 .forEach(other -> transport.addPeer(other.id(), other.frontends()));

@@ -105,15 +105,15 @@ class RelayRateIT {
         List<RawConnection> forwarded = new ArrayList<>();
         try (ScriptedOrigin silent = new ScriptedOrigin()) {
             relay.membership().put(Relays.member(Relays.A, frontend, silent.url()));
-            for (int i = 0; i <= FEW.unauthenticated(); i++) {
+            for (int i = 0; i <= FEW.unauthenticatedConnections(); i++) {
                 clients.add(RawConnection.to(frontend).send("POST /leases HTTP/1.1\nHost: a\nContent-Length: 2\n\nab"));
                 forwarded.add(nextRenewal(silent));
                 forwarded.get(i).bytes(2);
             }
 
             assertThat(forwarded.get(0).isHungUpOn()).isTrue();
-            forwarded.get(FEW.unauthenticated()).send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
-            assertThat(clients.get(FEW.unauthenticated()).headers()).startsWith("HTTP/1.1 204 ");
+            forwarded.get(FEW.unauthenticatedConnections()).send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
+            assertThat(clients.get(FEW.unauthenticatedConnections()).headers()).startsWith("HTTP/1.1 204 ");
         } finally {
             clients.forEach(RawConnection::close);
             forwarded.forEach(RawConnection::close);

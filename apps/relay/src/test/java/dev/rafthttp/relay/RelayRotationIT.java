@@ -183,7 +183,7 @@ class RelayRotationIT {
         RotatingFiles its = new RotatingFiles(folder, process, old);
         its.trust(old, next);
         files.add(its);
-        return its.files().renewingWithin(renewal);
+        return its.files().withRenewal(renewal);
     }
 
     private JettyRaftTransport member(MemberId id, MemberId other, URI itsFrontend, RecordingCallback inbox)

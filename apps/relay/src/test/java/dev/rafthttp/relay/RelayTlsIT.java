@@ -80,7 +80,7 @@ class RelayTlsIT {
                         Relays.CLUSTER,
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of(ca.mutual(folder, "relay", "127.0.0.1").boundBy(binding))),
+                        Optional.of(ca.mutual(folder, "relay", "127.0.0.1").withBinding(binding))),
                 List.of(
                         Relays.member(Relays.A, frontendOfA, a.urls().get(0)),
                         Relays.member(Relays.B, frontendOfB, b.urls().get(0))),
@@ -95,7 +95,7 @@ class RelayTlsIT {
     private JettyRaftTransport member(
             MemberId id, URI frontend, MemberId other, URI itsFrontend, RecordingCallback inbox) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .peerUrls(List.of(frontend))
+                .advertisedUrls(List.of(frontend))
                 .peerDialect(Dialect.ETCD)
                 .tls(ca.mutual(folder, "member-" + id, "127.0.0.1"))
                 .unreachableTimeout(Duration.ofSeconds(10))
@@ -190,7 +190,7 @@ class RelayTlsIT {
     @Test
     void shouldRefuseAnUploadWhenItsSenderHasTheCertificateOfAnotherMember() throws Exception {
         URI uplink = secureUrl();
-        PeerTls tls = ca.mutual(folder, "beside", "127.0.0.1").boundBy(MemberBinding.BY_HOST);
+        PeerTls tls = ca.mutual(folder, "beside", "127.0.0.1").withBinding(MemberBinding.BY_HOST);
         RelayOptions besideB = Relays.options(
                 new Topology(Relays.CLUSTER, Optional.of(Relays.B), Optional.of(uplink), Optional.of(tls)),
                 TransportSettings.DEFAULT,

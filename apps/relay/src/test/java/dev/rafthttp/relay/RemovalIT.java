@@ -71,7 +71,7 @@ class RemovalIT {
                 .flatMap(options -> Relays.status(options).getAsJsonArray("removed").asList().stream())
                 .map(JsonElement::getAsJsonObject)
                 .map(each -> each.get("member").getAsString() + " by "
-                        + each.get("toldBy").getAsString())
+                        + each.get("reportedBy").getAsString())
                 .toList();
     }
 

@@ -71,7 +71,7 @@ final class Drain {
     private long toPeers() {
         return transport.status().peers().stream()
                 .flatMap(peer -> peer.lanes().values().stream())
-                .mapToLong(lane -> lane.queuedMessages() + lane.underWay())
+                .mapToLong(lane -> lane.queuedMessages() + lane.inFlight())
                 .sum();
     }
 }

@@ -65,7 +65,7 @@ final class Incoming implements IncomingSnapshots.Node {
         RoutedMessage routed = observe(snapshot.envelope());
         if (instruments
                 .faults()
-                .filter(faults -> faults.loses(routed, path(routed, () -> RaftCallback.TAKEN)))
+                .filter(faults -> faults.loses(routed, path(routed, () -> RaftCallback.ACCEPTED)))
                 .isPresent()) {
             snapshot.fail(new IOException("dropped by a fault rule"));
             return snapshot.delivery();

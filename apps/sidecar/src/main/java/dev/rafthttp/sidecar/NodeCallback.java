@@ -94,7 +94,7 @@ final class NodeCallback implements RaftCallback, TransportListener {
     public PeerListener forPeer(MemberId peer) {
         return new PeerListener() {
             @Override
-            public void active(boolean active) {
+            public void activeChanged(boolean active) {
                 events.active(peer, active);
             }
 

@@ -164,7 +164,7 @@ public final class Sidecar implements Service {
         SidecarOptions.Cluster cluster = options.cluster();
         JettyRaftTransport.Builder builder = options.transport()
                 .builder(options.member(), cluster.id())
-                .peerUrls(cluster.self().advertised())
+                .advertisedUrls(cluster.self().advertised())
                 .peerDialect(cluster.dialect())
                 .serverVersion(cluster.version())
                 .groups(true)
@@ -175,7 +175,7 @@ public final class Sidecar implements Service {
                 .listener(failures)
                 .listener(instruments.raft().linksOf(options.member()))
                 .listener(progress)
-                .snapshots(new IncomingSnapshots(snapshotStore, this::incoming));
+                .snapshotReceiver(new IncomingSnapshots(snapshotStore, this::incoming));
         ((BuilderInternals) builder).eventLoop(threads.loop());
         for (URI url : cluster.self().listen()) {
             UrlHost host = UrlHost.of(url);

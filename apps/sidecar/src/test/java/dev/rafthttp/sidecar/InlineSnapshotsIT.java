@@ -172,10 +172,10 @@ class InlineSnapshotsIT extends SidecarFixture {
         RaftTransport library = JettyRaftTransport.builder(Sidecars.B, ClusterId.parse("cafe"))
                 .listen(peerB.getHost(), peerB.getPort())
                 .peer(Sidecars.A, peerA.toString())
-                .snapshots(new FileSnapshotStore(folder.resolve("library")))
+                .snapshotReceiver(new FileSnapshotStore(folder.resolve("library")))
                 .build(envelope -> {
                     received.add(envelope.message());
-                    return RaftCallback.TAKEN;
+                    return RaftCallback.ACCEPTED;
                 });
         running.add(library);
         library.start();

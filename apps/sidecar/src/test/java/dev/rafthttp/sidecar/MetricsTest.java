@@ -111,7 +111,7 @@ class MetricsTest extends SidecarFixture {
         start(Sidecars.with(
                 Sidecars.options(
                         Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
-                builder -> builder.access(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
+                builder -> builder.accessLimits(new AccessLimits(16, 8, Duration.ofSeconds(10), 0, 0))));
         awaitStreams();
         post(frames(1, 1));
         Message fromUnknownMember =

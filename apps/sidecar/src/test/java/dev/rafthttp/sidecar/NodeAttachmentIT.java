@@ -105,7 +105,7 @@ class NodeAttachmentIT extends SidecarFixture {
         assertThat(lane("pipeline").get("delivered").getAsLong()).isZero();
         assertThat(nodeStatus(nodeB).get("waitingMessages").getAsInt()).isZero();
         await().atMost(PATIENCE)
-                .until(() -> lane("pipeline").get("underWay").getAsInt()
+                .until(() -> lane("pipeline").get("inFlight").getAsInt()
                                 + lane("pipeline").get("queuedMessages").getAsInt()
                         == 0);
         assertThat(firstMessage(attach(nodeB), MessageType.MsgProp, 0).getIndex())

@@ -333,7 +333,7 @@ class SidecarGroupsIT extends SidecarFixture {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
             told.add(envelope);
-            return TAKEN;
+            return ACCEPTED;
         }
 
         @Override

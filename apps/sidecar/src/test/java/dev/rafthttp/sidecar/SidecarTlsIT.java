@@ -101,7 +101,7 @@ class SidecarTlsIT extends SidecarFixture {
         start(Sidecars.withTls(
                 Sidecars.options(
                         Sidecars.A, peerA, Sidecars.B, secureB, nodeA, folder, Optional.empty(), Optional.empty()),
-                PeerTls.trusting(ofB.trustedCaFile().orElseThrow())));
+                PeerTls.trustOnly(ofB.trustedCaFile().orElseThrow())));
         start(Sidecars.withTls(
                 Sidecars.options(
                         Sidecars.B, secureB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),

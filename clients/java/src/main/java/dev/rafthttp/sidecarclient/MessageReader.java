@@ -136,7 +136,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         if (!isSessionLive.getAsBoolean()) {
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         // The stage must not retain the message.
         MemberId peer = envelope.peer();
@@ -149,7 +149,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
             });
         } catch (Exception failure) {
             logFailure(peer, group, type, failure);
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
     }
 

@@ -426,7 +426,7 @@ class SidecarClientTest {
 
                         id: 1-7
                         event: member-removed
-                        data: {"member":"a","toldBy":"b","reason":"no more"}
+                        data: {"member":"a","reportedBy":"b","reason":"no more"}
 
                         id: 1-8
                         event: draining
@@ -599,7 +599,7 @@ class SidecarClientTest {
                 throw new IllegalArgumentException("no MicroRaft message stands for it");
             }
             messages.add(message);
-            return message.getType() == MessageType.MsgProp ? leader : TAKEN;
+            return message.getType() == MessageType.MsgProp ? leader : ACCEPTED;
         }
 
         @Override

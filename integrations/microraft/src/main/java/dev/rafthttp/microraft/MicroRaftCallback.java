@@ -85,7 +85,7 @@ public final class MicroRaftCallback implements RaftCallback {
         } else {
             target.handle(mapping.read(message));
         }
-        return TAKEN;
+        return ACCEPTED;
     }
 
     /** False, except in a {@link MicroRaftMember}: MicroRaft does not remember the members that have been removed. */

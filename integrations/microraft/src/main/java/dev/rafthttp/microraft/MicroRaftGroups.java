@@ -70,9 +70,9 @@ public final class MicroRaftGroups implements AutoCloseable {
         MemberId id = builder.local.id();
         Receiver receiver = new Receiver();
         JettyRaftTransport.Builder options = JettyRaftTransport.builder(id, builder.cluster)
-                .peerUrls(builder.local.urls())
+                .advertisedUrls(builder.local.urls())
                 .groups(true)
-                .snapshots(uploads);
+                .snapshotReceiver(uploads);
         builder.listen.andThen(builder.transportOptions).accept(options);
         transport = options.build(receiver);
         host = new GroupReplica.Host(id, transport, operations, builder.memberOf);
@@ -209,7 +209,7 @@ public final class MicroRaftGroups implements AutoCloseable {
             if (replica != null) {
                 replica.process(envelope);
             }
-            return TAKEN;
+            return ACCEPTED;
         }
 
         /** The transport has authenticated the member, but knows nothing of replicas. */

@@ -210,9 +210,9 @@ public final class MicroRaftMember implements AutoCloseable {
             GroupPeers peers = new GroupPeers(local);
             MicroRaftCallback callback = new MicroRaftCallback(local.id(), mapping, removed -> {}, peers::isRemoved);
             JettyRaftTransport.Builder options = JettyRaftTransport.builder(local.id(), cluster)
-                    .peerUrls(local.urls())
-                    .snapshots(uploads)
-                    .remotes((id, urls) -> peers.admits(id));
+                    .advertisedUrls(local.urls())
+                    .snapshotReceiver(uploads)
+                    .remotePolicy((id, urls) -> peers.admits(id));
             listen.andThen(transportOptions).accept(options);
             JettyRaftTransport transport = options.build(callback);
             try {

@@ -128,7 +128,7 @@ class CompressedUploadsIT {
                 2,
                 builder -> (receiverCompresses ? builder.compression(zstd) : builder)
                         .snapshotTimeout(PATIENCE)
-                        .snapshots(store),
+                        .snapshotReceiver(store),
                 transport -> {}));
         members.get(0).connect(members.get(1));
     }

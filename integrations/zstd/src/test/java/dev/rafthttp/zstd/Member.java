@@ -100,7 +100,7 @@ final class Member implements RaftCallback, AutoCloseable {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         received.add(envelope.message());
-        return TAKEN;
+        return ACCEPTED;
     }
 
     @Override

@@ -182,7 +182,7 @@ public class PeerManager implements RaftTransport, StreamControl, PeerRegistry {
             return to.peerFor(envelope).sendWithBackpressure(envelope);
         }
         droppedForUnknown(envelope);
-        return RaftCallback.TAKEN;
+        return RaftCallback.ACCEPTED;
     }
 
     @Override

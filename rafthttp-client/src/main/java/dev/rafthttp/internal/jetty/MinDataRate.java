@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  * <p>Belongs to the thread that reads the body.
  */
 public final class MinDataRate {
-    private static final long GRACE_NANOS = AccessLimits.BODY_GRACE.toNanos();
+    private static final long GRACE_NANOS = AccessLimits.BODY_GRACE_PERIOD.toNanos();
     private static final double SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int leastPerSecond;
@@ -47,7 +47,7 @@ public final class MinDataRate {
         if (bytes < seconds * leastPerSecond) {
             throw new IOException("the body brought " + bytes + " bytes in "
                     + TimeUnit.NANOSECONDS.toSeconds(waitedNanos) + " s: expected at least " + leastPerSecond
-                    + " bytes per second after " + AccessLimits.BODY_GRACE.toSeconds() + " s");
+                    + " bytes per second after " + AccessLimits.BODY_GRACE_PERIOD.toSeconds() + " s");
         }
     }
 }

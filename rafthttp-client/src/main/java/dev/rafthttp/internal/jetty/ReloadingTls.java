@@ -22,7 +22,7 @@ public final class ReloadingTls {
      * @param connections names the connections in the log, such as "peers that are dialled"
      */
     public static <T extends SslContextFactory> T follow(TlsReloader files, T tls, String connections) {
-        tls.setIncludeProtocols(files.files().minVersion().andNewer());
+        tls.setIncludeProtocols(files.files().minVersion().enabledProtocols());
         files.follow(context -> use(tls, context, connections));
         return tls;
     }

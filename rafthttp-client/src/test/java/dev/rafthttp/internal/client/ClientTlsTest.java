@@ -243,7 +243,7 @@ class ClientTlsTest {
         Files.writeString(ofOther.certFile(), workload.certificatePem());
         Files.writeString(ofOther.keyFile(), workload.keyPem());
         clients.stop();
-        PeerTls bound = files.boundBy(MemberBinding.byName("spiffe://cluster/{id}"));
+        PeerTls bound = files.withBinding(MemberBinding.byName("spiffe://cluster/{id}"));
         runtime.close();
         startClients(bound);
 

@@ -220,7 +220,7 @@ class RefusedDialIT extends DialFixture {
 
         await().untilAsserted(() -> assertThat(reports.removals()).hasSize(1));
         assertThat(manager.status().removed()).hasValueSatisfying(removal -> {
-            assertThat(removal.toldBy()).isEqualTo(REMOTE);
+            assertThat(removal.reportedBy()).isEqualTo(REMOTE);
             assertThat(removal.reason()).contains("peer b2 at " + peer.url()).contains("(403)");
             assertThat(removal.since()).isBetween(started, Instant.now());
         });

@@ -97,7 +97,7 @@ class ResponseErrorsTest {
         assertThat(ofMember(Asked.STREAM, 410, "removed member\n"))
                 .isInstanceOfSatisfying(
                         RemovedMemberException.class,
-                        removed -> assertThat(removed.toldBy()).isEqualTo(PEER));
+                        removed -> assertThat(removed.reportedBy()).isEqualTo(PEER));
     }
 
     @Test

@@ -53,7 +53,7 @@ public final class PeerUrls {
     }
 
     private static Optional<String> errorIn(URI url) {
-        return reasonAgainst(url)
+        return validationError(url)
                 .map(reason -> "peer URL \"" + redact(url.toString())
                         + "\" is not of the form http://host:port or https://host:port: " + reason);
     }
@@ -80,7 +80,7 @@ public final class PeerUrls {
     }
 
     /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */
-    public static Optional<String> reasonAgainst(URI url) {
+    public static Optional<String> validationError(URI url) {
         if (!"http".equalsIgnoreCase(url.getScheme()) && !"https".equalsIgnoreCase(url.getScheme())) {
             return Optional.of("its scheme is neither http nor https");
         }

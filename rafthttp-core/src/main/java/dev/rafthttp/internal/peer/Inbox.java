@@ -77,10 +77,10 @@ final class Inbox {
         if (envelope.group() != Envelope.NO_GROUP) {
             // The backlog can drop a message long after its acknowledgement, so it accounts for all its drops itself.
             dispatcher.dispatch(envelope);
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         if (envelope.message().getType() == MessageType.MsgProp) {
-            return dispatcher.dispatch(envelope) ? RaftCallback.TAKEN : null;
+            return dispatcher.dispatch(envelope) ? RaftCallback.ACCEPTED : null;
         }
         return process(lane, envelope);
     }
@@ -106,7 +106,7 @@ final class Inbox {
     }
 
     private CompletionStage<Void> callRaft(Envelope envelope) throws Exception {
-        return Objects.requireNonNull(callback.process(envelope), "process returned null: expected TAKEN or a stage");
+        return Objects.requireNonNull(callback.process(envelope), "process returned null: expected ACCEPTED or a stage");
     }
 
     private CompletionStage<Void> process(Lane lane, Envelope envelope) {
@@ -118,7 +118,7 @@ final class Inbox {
             return failed(lane, type, e);
         }
         return Stages.isDone(taken)
-                ? RaftCallback.TAKEN
+                ? RaftCallback.ACCEPTED
                 : taken.exceptionallyCompose(failure -> failed(lane, type, Failures.cause(failure)));
     }
 
@@ -139,7 +139,7 @@ final class Inbox {
         if (receiving) {
             stats.processFailed(lane, type, failure);
         }
-        return RaftCallback.TAKEN;
+        return RaftCallback.ACCEPTED;
     }
 
     /** Takes the messages that go through the backlog. No failure ends their stream, which others share. */
@@ -158,7 +158,7 @@ final class Inbox {
                     ? taken
                     : taken.exceptionallyCompose(reported -> {
                         stats.processFailed(lane, type, Failures.cause(reported));
-                        return RaftCallback.TAKEN;
+                        return RaftCallback.ACCEPTED;
                     });
         }
 
@@ -192,7 +192,7 @@ final class Inbox {
         try {
             CompletionStage<Void> taken = callRaft(new Envelope(peer, Envelope.NO_GROUP, m));
             return Stages.isDone(taken)
-                    ? RaftCallback.TAKEN
+                    ? RaftCallback.ACCEPTED
                     : taken.whenComplete((done, failure) -> {
                         if (failure != null) {
                             postFailed(m, Failures.cause(failure));

@@ -330,7 +330,7 @@ public final class Peer {
         StreamWriter writer = writerOf(lane);
         if (writer == null || envelope.group() != Envelope.NO_GROUP || rejection(envelope, lane, bytes) != null) {
             send(envelope);
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         return writer.offerWithBackpressure(envelope, bytes);
     }
@@ -655,7 +655,7 @@ public final class Peer {
     /**
      * Takes a message that came as a post of this peer.
      *
-     * @return {@link RaftCallback#TAKEN}, or a stage that is completed when Raft has taken the message, and completed
+     * @return {@link RaftCallback#ACCEPTED}, or a stage that is completed when Raft has taken the message, and completed
      *     exceptionally if Raft fails to take it
      * @throws Exception if Raft threw it, or if the peer is paused
      */

@@ -181,12 +181,12 @@ final class SendQueue {
      * Adds a message of no group as soon as there is space, after those of its class that already wait for space. Their
      * number is bounded by the callers: a stream is not read until its last message has been added.
      *
-     * @return {@link RaftCallback#TAKEN} if the message has been added; otherwise a stage that is completed when it has
+     * @return {@link RaftCallback#ACCEPTED} if the message has been added; otherwise a stage that is completed when it has
      *     been
      */
     CompletionStage<Void> offerWithBackpressure(Envelope envelope, int bytes) {
         if (waiting.get() == 0 && offer(envelope, bytes)) {
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         CompletableFuture<Void> queued = new CompletableFuture<>();
         // This thread first counts the message, then looks for space. The consumer first makes space, then reads the

@@ -538,7 +538,7 @@ final class StreamDialer {
 
     private List<String> namesAt(URI url) {
         return config.tls()
-                .map(tls -> tls.binding().namesOf(peer.id(), List.of(url)))
+                .map(tls -> tls.binding().expectedNames(peer.id(), List.of(url)))
                 .orElse(List.of());
     }
 

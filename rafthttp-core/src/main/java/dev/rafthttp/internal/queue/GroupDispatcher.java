@@ -124,7 +124,7 @@ public final class GroupDispatcher {
                 }
                 flow = hold(next);
             }
-            CompletionStage<Void> taken = RaftCallback.TAKEN;
+            CompletionStage<Void> taken = RaftCallback.ACCEPTED;
             try {
                 taken = handler.process(next);
             } finally {

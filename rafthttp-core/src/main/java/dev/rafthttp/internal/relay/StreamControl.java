@@ -19,7 +19,7 @@ public interface StreamControl {
      * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, a message of no group waits
      * for space instead of being dropped, at most until the stream to the peer closes and the next dial fails.
      *
-     * @return {@code RaftCallback.TAKEN} if the message has been queued or dropped; otherwise a stage that is completed
+     * @return {@code RaftCallback.ACCEPTED} if the message has been queued or dropped; otherwise a stage that is completed
      *     when it has been. The caller can return this stage to the transport from which the message came, which then
      *     does not read on
      */

@@ -150,7 +150,7 @@ final class StagingDirectory {
             List<Unused> files = unused();
             long reclaimable = files.stream().mapToLong(Unused::bytes).sum();
             if (free + reclaimable < bytes) {
-                receiver.makeSpace(bytes - reclaimable);
+                receiver.reclaimSpace(bytes - reclaimable);
                 free = receiver.freeBytes();
             }
             boolean isEnough = free + reclaimable >= bytes;

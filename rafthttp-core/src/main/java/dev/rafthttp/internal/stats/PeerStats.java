@@ -100,7 +100,7 @@ public class PeerStats {
         this.lanes = Stream.of(Lane.values())
                 .map(lane -> new LaneCounters(scheduler))
                 .toArray(LaneCounters[]::new);
-        this.activity = new Activity(scheduler, active -> listeners.tell(each -> each.active(active)));
+        this.activity = new Activity(scheduler, active -> listeners.tell(each -> each.activeChanged(active)));
         this.outage =
                 new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
         this.delay = new SlowPeerDetector(config, scheduler.nanoTime());
@@ -255,7 +255,7 @@ public class PeerStats {
      * A lane failed because of this member: its encoder, its sink, or other code of the transport threw an exception.
      */
     public void failed(StreamType type, Throwable cause) {
-        listeners.tell(each -> each.failed(type.lane()));
+        listeners.tell(each -> each.streamFailed(type.lane()));
         LOG.error("the {} lane to peer {} failed; its stream is closed", type.label(), peer, cause);
     }
 
@@ -456,7 +456,7 @@ public class PeerStats {
 
     /** A stream of the peer brought bytes that are not a frame. */
     public void corrupt(StreamType type) {
-        listeners.tell(each -> each.corrupt(type.lane()));
+        listeners.tell(each -> each.streamCorrupted(type.lane()));
     }
 
     /** Another member's certificate came with a request in the peer's name, which was refused. */

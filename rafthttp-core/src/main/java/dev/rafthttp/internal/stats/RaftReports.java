@@ -84,7 +84,7 @@ public final class RaftReports {
 
     /** A peer says that this member has been removed. Only the first call is reported. */
     public void removed(RemovedMemberException cause) {
-        Removal told = new Removal(cause.toldBy(), clock.now(), cause.getMessage());
+        Removal told = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
         if (removal.compareAndSet(null, told)) {
             report("this member was removed", () -> raft.reportRemoved(cause));
         }

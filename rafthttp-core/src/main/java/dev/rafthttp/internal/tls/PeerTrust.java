@@ -133,7 +133,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
             }
         }
         String refusal =
-                allowed.refusal(chain[0]).or(() -> identity.refusal(chain[0])).orElse(null);
+                allowed.rejectionReason(chain[0]).or(() -> identity.refusal(chain[0])).orElse(null);
         if (refusal != null) {
             throw new PeerNotAllowedException(refusal);
         }

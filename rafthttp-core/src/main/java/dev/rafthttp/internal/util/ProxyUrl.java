@@ -29,7 +29,7 @@ public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
         if (address.toString().contains("@")) {
             throw invalid(url, "percent-encode '/', '?' and '#' in its user and password");
         }
-        PeerUrls.reasonAgainst(address).ifPresent(reason -> {
+        PeerUrls.validationError(address).ifPresent(reason -> {
             throw invalid(url, reason);
         });
         return new ProxyUrl(UrlHost.of(address), userInfo.map(ProxyUrl::basic));

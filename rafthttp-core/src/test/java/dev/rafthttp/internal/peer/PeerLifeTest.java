@@ -175,10 +175,10 @@ class PeerLifeTest {
         OutboundStream stream = bench.attach(StreamType.MESSAGE, message);
 
         bench.send(TestMessages.heartbeat(1));
-        assertThat(bench.status(Lane.MESSAGE).underWay()).isOne();
+        assertThat(bench.status(Lane.MESSAGE).inFlight()).isOne();
 
         stream.acknowledged(new Acknowledgement(1, 0, 0));
-        assertThat(bench.status(Lane.MESSAGE).underWay()).isZero();
+        assertThat(bench.status(Lane.MESSAGE).inFlight()).isZero();
     }
 
     @Test
@@ -190,7 +190,7 @@ class PeerLifeTest {
         bench.fixture.scheduler.advance(Duration.ofMillis(1200));
 
         assertThat(bench.status(Lane.MESSAGE).attached()).isTrue();
-        assertThat(bench.status(Lane.MESSAGE).underWay()).isZero();
+        assertThat(bench.status(Lane.MESSAGE).inFlight()).isZero();
     }
 
     @Test

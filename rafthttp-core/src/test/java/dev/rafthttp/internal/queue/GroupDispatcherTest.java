@@ -31,7 +31,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         processed.add(envelope.message().getIndex());
-        return script.getOrDefault(envelope.message().getIndex(), () -> RaftCallback.TAKEN)
+        return script.getOrDefault(envelope.message().getIndex(), () -> RaftCallback.ACCEPTED)
                 .get();
     }
 

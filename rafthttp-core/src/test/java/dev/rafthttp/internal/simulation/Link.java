@@ -224,7 +224,7 @@ final class Link implements PeerListener {
                     status.delivered() + status.inDoubt() <= status.sent(),
                     "more is delivered or in doubt than was sent");
         }
-        long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).underWay();
+        long posts = Objects.requireNonNull(lanes.get(Lane.PIPELINE)).inFlight();
         require(posts <= owner.config.capacities().pipelineInFlight(), "too many posts are in flight");
         // A post that has left the queue counts as sent only when it has a connection.
         require(
@@ -248,7 +248,7 @@ final class Link implements PeerListener {
         long settled = refusedPosts;
         long inDoubt = 0;
         for (LaneStatus lane : peer.status().lanes().values()) {
-            require(lane.queuedMessages() == 0 && lane.underWay() == 0, "messages are left");
+            require(lane.queuedMessages() == 0 && lane.inFlight() == 0, "messages are left");
             sent += lane.sent();
             settled += lane.delivered() + lane.inDoubt();
             inDoubt += lane.inDoubt();

@@ -240,7 +240,7 @@ final class Member implements RaftCallback {
         }
         if (world.now() >= slowUntil
                 || (holdsOnlyProposals ? message.getType() != MessageType.MsgProp : world.chance(3))) {
-            return TAKEN;
+            return ACCEPTED;
         }
         checker.saw("backpressure");
         CompletableFuture<Void> taken = new CompletableFuture<>();

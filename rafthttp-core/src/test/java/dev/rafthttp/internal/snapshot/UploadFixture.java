@@ -38,7 +38,7 @@ final class UploadFixture implements AutoCloseable {
     /** The data of each snapshot that Raft was given. */
     final List<ByteString> received = new ArrayList<>();
 
-    CompletionStage<Void> taken = RaftCallback.TAKEN;
+    CompletionStage<Void> taken = RaftCallback.ACCEPTED;
     Uploads uploads;
 
     UploadFixture(long quota) {

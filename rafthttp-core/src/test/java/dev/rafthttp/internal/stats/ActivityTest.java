@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ActivityTest {
     private final VirtualScheduler clock = new VirtualScheduler();
     private final RecordingListener metrics = new RecordingListener();
-    private final Activity activity = new Activity(clock, metrics::active);
+    private final Activity activity = new Activity(clock, metrics::activeChanged);
 
     @Test
     void shouldBeInactiveAtFirst() {

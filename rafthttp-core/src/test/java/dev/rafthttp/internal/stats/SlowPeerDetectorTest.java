@@ -123,7 +123,7 @@ class SlowPeerDetectorTest {
 
         assertThat(changes).extracting(Change::slow).containsExactly(true, false);
         assertThat(changes.get(1).after()).isGreaterThan(Duration.ofMinutes(30));
-        assertThat(status().usualNanos()).isEqualTo(millis(90));
+        assertThat(status().baselineNanos()).isEqualTo(millis(90));
     }
 
     @Test

@@ -40,7 +40,7 @@ class AllowedPeersTest {
     void shouldAllowACertificateWhenItsCommonNameIsOnTheList(String subject, String name) {
         X509Certificate certificate = certificate(subject, "127.0.0.1");
 
-        assertThat(AllowedPeers.withCommonName("other", name).refusal(certificate))
+        assertThat(AllowedPeers.ofCommonNames("other", name).rejectionReason(certificate))
                 .isEmpty();
     }
 
@@ -61,7 +61,7 @@ class AllowedPeersTest {
     void shouldRefuseACertificateWhenItsCommonNameIsNotOnTheList(String subject, String name) {
         X509Certificate certificate = certificate(subject, "member-1", "member", "127.0.0.1");
 
-        assertThat(AllowedPeers.withCommonName(name).refusal(certificate)).isPresent();
+        assertThat(AllowedPeers.ofCommonNames(name).rejectionReason(certificate)).isPresent();
     }
 
     @ParameterizedTest
@@ -81,7 +81,7 @@ class AllowedPeersTest {
     void shouldAllowACertificateWhenItIsForAHostOnTheList(String certified, String host) {
         X509Certificate certificate = certificate("any", certified);
 
-        assertThat(AllowedPeers.withHostname("other.example.org", host).refusal(certificate))
+        assertThat(AllowedPeers.ofHostnames("other.example.org", host).rejectionReason(certificate))
                 .isEmpty();
     }
 
@@ -107,20 +107,20 @@ class AllowedPeersTest {
     void shouldRefuseACertificateWhenItIsForNoHostOnTheList(String certified, String host) {
         X509Certificate certificate = certificate("subject", certified);
 
-        assertThat(AllowedPeers.withHostname(host).refusal(certificate)).isPresent();
+        assertThat(AllowedPeers.ofHostnames(host).rejectionReason(certificate)).isPresent();
     }
 
     @Test
     void shouldNotTakeADnsNameForAnAddressWhenItLooksLikeOne() {
         X509Certificate named = ca.issueForDns("any", "192.0.2.1").certificate();
 
-        assertThat(AllowedPeers.withHostname("192.0.2.1").refusal(named)).isPresent();
+        assertThat(AllowedPeers.ofHostnames("192.0.2.1").rejectionReason(named)).isPresent();
     }
 
     @Test
     void shouldAllowAnyWhenThereIsNoList() {
         assertThat(AllowedPeers.ANY.isAny()).isTrue();
-        assertThat(AllowedPeers.ANY.refusal(certificate("any", "host"))).isEmpty();
+        assertThat(AllowedPeers.ANY.rejectionReason(certificate("any", "host"))).isEmpty();
     }
 
     @Test
@@ -129,9 +129,9 @@ class AllowedPeersTest {
         String described =
                 " is in the certificate of \"CN=evil\" (serial number 2, SANs IP:192.0.2.1, DNS:*.example.org)";
 
-        assertThat(AllowedPeers.withCommonName("a", "b").refusal(certificate))
+        assertThat(AllowedPeers.ofCommonNames("a", "b").rejectionReason(certificate))
                 .contains("none of the allowed CNs [a, b]" + described);
-        assertThat(AllowedPeers.withHostname("a.example.com").refusal(certificate))
+        assertThat(AllowedPeers.ofHostnames("a.example.com").rejectionReason(certificate))
                 .contains("none of the allowed host names [a.example.com]" + described);
     }
 
@@ -143,9 +143,9 @@ class AllowedPeersTest {
                 .toArray(String[]::new);
         X509Certificate certificate = certificate("evil\\0A2026 ERROR \u001b[31mforged" + "x".repeat(1000), hosts);
 
-        assertThat(AllowedPeers.withHostname(
+        assertThat(AllowedPeers.ofHostnames(
                                 Stream.of(hosts).map(host -> "other-" + host).toArray(String[]::new))
-                        .refusal(certificate))
+                        .rejectionReason(certificate))
                 .hasValueSatisfying(
                         text -> assertThat(text).hasSizeLessThan(400).doesNotContain("\n", "\u001b"));
     }
@@ -156,7 +156,7 @@ class AllowedPeersTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(
                         "mutually exclusive, but there are the CNs [a] and the host names [b.example.org]");
-        assertThatThrownBy(() -> AllowedPeers.withCommonName("a", ""))
+        assertThatThrownBy(() -> AllowedPeers.ofCommonNames("a", ""))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("[a, ]");
     }
@@ -168,7 +168,7 @@ class AllowedPeersTest {
         X509Certificate foreign =
                 new TestCa("foreign").issue("allowed", "127.0.0.1").certificate();
         PeerTrust trust = PeerTrust.of(
-                List.of(ca.certificate()), AllowedPeers.withCommonName("allowed"), RevokedCertificates.NONE);
+                List.of(ca.certificate()), AllowedPeers.ofCommonNames("allowed"), RevokedCertificates.NONE);
 
         for (Check check : checks(trust)) {
             check.of(allowed);

@@ -217,7 +217,7 @@ class PeerTlsTest {
     void shouldRefuseToAllowSomeWhenNoCertificateIsAskedFor() {
         Path any = folder.resolve("any");
 
-        assertThatThrownBy(() -> PeerTls.of(any, any).allowing(AllowedPeers.withCommonName("a", "b")))
+        assertThatThrownBy(() -> PeerTls.of(any, any).withAllowedPeers(AllowedPeers.ofCommonNames("a", "b")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("only some certificates are allowed, by CN [a, b] or host name []");
     }

@@ -98,7 +98,7 @@ class RevokedCertificatesTest {
     @Test
     void shouldBeReadAgainWhenTheFileHasChanged(@TempDir Path folder) throws Exception {
         Path file = Files.write(folder.resolve("revoked.crl"), ca.revoke().getEncoded());
-        PeerTls tls = ca.mutual(folder, "member", "127.0.0.1").refusingRevoked(file);
+        PeerTls tls = ca.mutual(folder, "member", "127.0.0.1").withCrl(file);
         TlsMaterial material = TlsMaterial.load(tls);
 
         assertThat(material.isCurrent()).isTrue();
@@ -119,7 +119,7 @@ class RevokedCertificatesTest {
         Path file =
                 Files.write(folder.resolve("revoked.crl"), ca.revoke(revoked).getEncoded());
         TlsMaterial material =
-                TlsMaterial.load(ca.mutual(folder, "member", "127.0.0.1").refusingRevoked(file));
+                TlsMaterial.load(ca.mutual(folder, "member", "127.0.0.1").withCrl(file));
 
         assertThat(material.refusal(new X509Certificate[] {expired}, false)).isEmpty();
         assertThat(material.refusal(new X509Certificate[] {revoked}, false))
@@ -138,7 +138,7 @@ class RevokedCertificatesTest {
         Files.writeString(tls.trustedCaFile().orElseThrow(), ca.pem() + (isTrusted ? intermediate.pem() : ""));
         Path file = Files.write(folder.resolve("revoked.crl"), pem(ca.revoke(intermediate.certificate())));
 
-        TlsMaterial revoking = TlsMaterial.load(tls.refusingRevoked(file));
+        TlsMaterial revoking = TlsMaterial.load(tls.withCrl(file));
 
         assertThat(TlsMaterial.load(tls).refusalOfNewClient(chain)).isEmpty();
         assertThat(List.of(revoking.refusalOfNewClient(chain), revoking.refusal(chain, true)))

@@ -233,7 +233,7 @@ final class ClusterGuard {
         if (binding.templates().isEmpty()) {
             return Optional.empty();
         }
-        return chain.length == 0 ? Optional.of("it shows no certificate") : binding.refusal(chain[0], id, urls);
+        return chain.length == 0 ? Optional.of("it shows no certificate") : binding.rejectionReason(chain[0], id, urls);
     }
 
     /**

@@ -186,8 +186,8 @@ class EventLoopTest {
                 writes.add(new Write(Thread.currentThread(), messages));
             }
         };
-        try (JettyRaftTransport sender = member(1).listener(peer -> counting).build(any -> RaftCallback.TAKEN);
-                JettyRaftTransport receiver = member(2).build(any -> RaftCallback.TAKEN)) {
+        try (JettyRaftTransport sender = member(1).listener(peer -> counting).build(any -> RaftCallback.ACCEPTED);
+                JettyRaftTransport receiver = member(2).build(any -> RaftCallback.ACCEPTED)) {
             sender.start();
             receiver.start();
             receiver.addPeer(new MemberId(1), sender.urls());

@@ -184,7 +184,7 @@ class CrowdIT {
                 .without(Protocol.SERVER_FROM)
                 .bytes();
         try (ScriptedPeer oldest = new ScriptedPeer(member.url())) {
-            for (int i = 0; i <= FEW.unauthenticatedPerAddress(); i++) {
+            for (int i = 0; i <= FEW.unauthenticatedConnectionsPerAddress(); i++) {
                 ScriptedPeer other = new ScriptedPeer(member.url());
                 crowd.add(other);
                 for (ScriptedPeer each : List.of(other, oldest)) {

@@ -179,7 +179,7 @@ class MountedIT {
         Path list = Files.writeString(
                 folder.resolve("list.pem"),
                 TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
-        config.tls(own.refusingRevoked(list)).streamTimeout(Duration.ofMinutes(1));
+        config.tls(own.withCrl(list)).streamTimeout(Duration.ofMinutes(1));
         SslContextFactory.Server tls = new SslContextFactory.Server();
         tls.setSslContext(context(own, both));
         tls.setNeedClientAuth(true);

@@ -222,7 +222,7 @@ public class PostFuzzTest {
                 Stubs.of(RaftCallback.class, (method, given) -> switch (method) {
                     case "process" -> {
                         PROCESSED.add(((Envelope) given[0]).message());
-                        yield RaftCallback.TAKEN;
+                        yield RaftCallback.ACCEPTED;
                     }
                     case "isIdRemoved" -> given[0].equals(REMOVED);
                     default -> throw new AssertionError(method);

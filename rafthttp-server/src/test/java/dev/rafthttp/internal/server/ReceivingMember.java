@@ -97,7 +97,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         public PeerListener forPeer(MemberId peer) {
             return new PeerListener() {
                 @Override
-                public void corrupt(Lane lane) {
+                public void streamCorrupted(Lane lane) {
                     corrupted.add(lane);
                 }
 

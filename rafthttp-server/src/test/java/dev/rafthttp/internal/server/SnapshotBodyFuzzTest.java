@@ -44,7 +44,7 @@ public class SnapshotBodyFuzzTest {
                 new SequenceInputStream(Collections.enumeration(RandomChunks.of(input).stream()
                         .map(piece -> (InputStream) new ByteArrayInputStream(piece))
                         .toList())),
-                new MinDataRate(AccessLimits.OF_JVM, () -> 0));
+                new MinDataRate(AccessLimits.DEFAULT, () -> 0));
         try (MemoryBudget.Charge charge = budget.open()) {
             Message message = body.readMessage(LIMIT, charge);
             int end = Long.BYTES + Math.toIntExact(ByteBuffer.wrap(input).getLong());

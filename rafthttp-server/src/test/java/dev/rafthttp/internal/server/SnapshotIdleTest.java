@@ -62,7 +62,7 @@ class SnapshotIdleTest {
             new CompletableFuture<Void>()
                     .completeOnTimeout(null, 2 * IDLE_MILLIS, TimeUnit.MILLISECONDS)
                     .join();
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         });
         try (ScriptedPeer peer = new ScriptedPeer(url)) {
             peer.send(withLength(BODY.length).bytes());

@@ -66,7 +66,7 @@ class TrustChangesIT {
                 .tls(ca.mutual(folder, "one", "127.0.0.1"))
                 .streamTimeout(Duration.ofMinutes(1))
                 .listen("127.0.0.1", 0)
-                .snapshots(new FileSnapshotStore(folder.resolve("snapshots")))
+                .snapshotReceiver(new FileSnapshotStore(folder.resolve("snapshots")))
                 .build(raft);
         transport.start();
         transport.addPeer(PEER, List.of(URI.create("https://localhost:1")), dialect);

@@ -52,7 +52,7 @@ class UploadServletTest {
                 .streamTimeout(Duration.ofMinutes(1))
                 .snapshotTimeout(Duration.ofMinutes(5))
                 .listen("127.0.0.1", 0)
-                .snapshots(new FileSnapshotStore(folder))
+                .snapshotReceiver(new FileSnapshotStore(folder))
                 .build(new RecordingCallback());
         budget = TransportInternals.of(member).runtime().environment().received();
         member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));

@@ -68,7 +68,7 @@ class RelayDashboardIT {
 
     private JettyRaftTransport member(MemberId id) {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, Relays.CLUSTER)
-                .peerUrls(List.of(frontends.get(id)))
+                .advertisedUrls(List.of(frontends.get(id)))
                 .peerDialect(Dialect.ETCD)
                 .listen("127.0.0.1", 0)
                 .build(new RecordingCallback());

@@ -35,7 +35,7 @@ class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
 
     @Override
     Optional<PeerTls> tls(String name) {
-        return Optional.of(ca.mutual(folder, "tls-" + name, "127.0.0.1").renewingWithin(Duration.ofSeconds(4)));
+        return Optional.of(ca.mutual(folder, "tls-" + name, "127.0.0.1").withRenewal(Duration.ofSeconds(4)));
     }
 
     @Override

@@ -102,7 +102,7 @@ final class Pair implements AutoCloseable {
             MemberId id, UnaryOperator<JettyRaftTransport.Builder> options, URI listens, FileSnapshotStore store) {
         JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1)))
                 .listen(listens.getHost(), listens.getPort())
-                .snapshots(store)
+                .snapshotReceiver(store)
                 .listener(peer -> new PeerListener() {
                     @Override
                     public void streamClosed(StreamType type, Direction direction, Throwable cause) {
@@ -138,7 +138,7 @@ final class Pair implements AutoCloseable {
                 case MsgApp -> apps.arrived(message);
                 default -> {}
             }
-            return TAKEN;
+            return ACCEPTED;
         }
 
         @Override

@@ -145,7 +145,7 @@ class MainTest {
                 ScriptedSidecar sidecar =
                         new ScriptedSidecar(URI.create(address), member, ClusterIdentity.clusterId(List.of(member)))) {
             sidecar.happens("event: member-removed\ndata: {\"member\":\"" + member
-                    + "\",\"toldBy\":\"b\",\"reason\":\"no more\"}\n\n");
+                    + "\",\"reportedBy\":\"b\",\"reason\":\"no more\"}\n\n");
 
             assertThat(node(directory, address)).isEqualTo(3);
 

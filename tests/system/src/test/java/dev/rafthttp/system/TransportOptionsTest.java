@@ -130,7 +130,7 @@ class TransportOptionsTest {
         String behindProxy = "$LAB_TLS --listen-peer-urls=http://127.0.0.1:11380 $CA ";
         Path ca = files.trustedCaFile().orElseThrow();
 
-        assertThat(transport(behindProxy).tls()).contains(PeerTls.trusting(ca));
+        assertThat(transport(behindProxy).tls()).contains(PeerTls.trustOnly(ca));
         assertThat(transport(behindProxy + "$CERT"))
                 .returns(
                         Optional.of(
@@ -145,14 +145,14 @@ class TransportOptionsTest {
         String mutual = "$LAB_TLS $MUTUAL ";
 
         assertThat(transport(mutual + "--peer-cert-allowed-cn=a,b").tls())
-                .contains(files.allowing(AllowedPeers.withCommonName("a", "b")));
+                .contains(files.withAllowedPeers(AllowedPeers.ofCommonNames("a", "b")));
         assertThat(transport(mutual + "--peer-cert-allowed-hostname=b.example.org,192.0.2.1")
                         .tls())
-                .contains(files.allowing(AllowedPeers.withHostname("b.example.org", "192.0.2.1")));
-        assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.refusingRevoked(crl));
+                .contains(files.withAllowedPeers(AllowedPeers.ofHostnames("b.example.org", "192.0.2.1")));
+        assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.withCrl(crl));
         assertThat(transport(mutual + "--peer-tls-min-version=TLS1.3").tls())
                 .contains(files.withMinVersion(TlsVersion.TLS_1_3));
-        assertThat(transport(mutual + "--peer-cert-member-name=any").tls()).contains(files.boundBy(MemberBinding.NONE));
+        assertThat(transport(mutual + "--peer-cert-member-name=any").tls()).contains(files.withBinding(MemberBinding.NONE));
     }
 
     @Test
@@ -161,7 +161,7 @@ class TransportOptionsTest {
         MemberBinding binding = transport(options).tls().orElseThrow().binding();
         NodePeer b = parse(options).cluster().peers().get(0);
 
-        assertThat(binding.expected(b.id(), b.urls())).isEqualTo("spiffe://example.org/b or CN=" + b.id());
-        assertThat(binding.expected(new MemberId(0xd), List.of())).isEqualTo("spiffe://example.org/d or CN=d");
+        assertThat(binding.describeExpectedNames(b.id(), b.urls())).isEqualTo("spiffe://example.org/b or CN=" + b.id());
+        assertThat(binding.describeExpectedNames(new MemberId(0xd), List.of())).isEqualTo("spiffe://example.org/d or CN=d");
     }
 }

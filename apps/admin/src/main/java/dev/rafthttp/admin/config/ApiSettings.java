@@ -15,7 +15,7 @@ import java.util.Optional;
  */
 public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls) {
     /** Connections in use at a time: 1,024, or an eighth of the file descriptor limit. */
-    public static final int MAX_CONNECTIONS = AccessLimits.OF_JVM.unauthenticated();
+    public static final int MAX_CONNECTIONS = AccessLimits.DEFAULT.unauthenticatedConnections();
 
     /** Readers of the tap, and readers of events. */
     public static final int MAX_READERS = 8;

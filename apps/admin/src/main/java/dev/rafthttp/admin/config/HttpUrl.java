@@ -64,7 +64,7 @@ public final class HttpUrl {
                             + (e.getIndex() < 0 ? "" : " at character " + (e.getIndex() + 1)),
                     e);
         }
-        PeerUrls.reasonAgainst(url).ifPresent(reason -> {
+        PeerUrls.validationError(url).ifPresent(reason -> {
             throw new IllegalArgumentException(reason);
         });
         // WIRE: etcd derives IDs from the URLs as they are written, and writes none with a slash.

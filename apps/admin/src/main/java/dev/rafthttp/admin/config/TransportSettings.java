@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 public record TransportSettings(
         PeerEncoding encoding, AccessLimits access, Consumer<JettyRaftTransport.Builder> others) {
     public static final TransportSettings DEFAULT =
-            new TransportSettings(PeerEncoding.DEFAULT, AccessLimits.OF_JVM, builder -> {});
+            new TransportSettings(PeerEncoding.DEFAULT, AccessLimits.DEFAULT, builder -> {});
 
     /** A copy that also applies further settings. */
     public TransportSettings with(Consumer<JettyRaftTransport.Builder> more) {
@@ -35,7 +35,7 @@ public record TransportSettings(
     public JettyRaftTransport.Builder builder(MemberId member, ClusterId cluster) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(member, cluster)
                 .checksums(encoding.checksums())
-                .access(access);
+                .accessLimits(access);
         encoding.compression().ifPresent(builder::compression);
         others.accept(builder);
         return builder;

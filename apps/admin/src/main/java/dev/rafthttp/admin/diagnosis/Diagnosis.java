@@ -64,7 +64,7 @@ public final class Diagnosis {
 
     /** A peer has reported that the sidecar's member was removed. */
     public void removed(Removal removal) {
-        add(Kind.REMOVED, "This member has been removed from the cluster, according to " + name(removal.toldBy()));
+        add(Kind.REMOVED, "This member has been removed from the cluster, according to " + name(removal.reportedBy()));
     }
 
     /** No node takes the sidecar's messages. */

@@ -160,7 +160,7 @@ public final class FaultInjector implements AutoCloseable {
                 return throttle(rule, routed, path);
             }
         }
-        return RaftCallback.TAKEN;
+        return RaftCallback.ACCEPTED;
     }
 
     private void overflow(ActiveRule rule, RoutedMessage routed, MessagePath path) {
@@ -178,11 +178,11 @@ public final class FaultInjector implements AutoCloseable {
         boolean isKept = delayed.keep(
                 routed.message(),
                 rule.delayNanos(routed),
-                () -> waiting.remove(sequence, one) ? path.send(routed.message()) : RaftCallback.TAKEN);
+                () -> waiting.remove(sequence, one) ? path.send(routed.message()) : RaftCallback.ACCEPTED);
         if (!isKept && waiting.remove(sequence, one)) {
             overflow(rule, routed, path);
         }
-        return RaftCallback.TAKEN;
+        return RaftCallback.ACCEPTED;
     }
 
     private CompletionStage<Void> throttle(ActiveRule rule, RoutedMessage routed, MessagePath path) {
@@ -194,7 +194,7 @@ public final class FaultInjector implements AutoCloseable {
         });
         if (!isKept) {
             overflow(rule, routed, path);
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         return sent;
     }

@@ -22,7 +22,7 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
     ApiTls(PeerTls files) {
         this.files = files;
         setNeedClientAuth(files.clientCertAuth());
-        setIncludeProtocols(files.minVersion().andNewer());
+        setIncludeProtocols(files.minVersion().enabledProtocols());
     }
 
     /** Puts TLS around the protocol of a connector that is not started yet. */

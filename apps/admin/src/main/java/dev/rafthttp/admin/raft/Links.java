@@ -160,7 +160,7 @@ final class Links {
         }
 
         @Override
-        public void active(boolean active) {
+        public void activeChanged(boolean active) {
             synchronized (Links.this) {
                 isActive = active;
                 if (active) {

@@ -110,7 +110,7 @@ function way(e, name) {
 
 function delay(e) {
   const lost = e.lostStreams > 0 ? `, and ${count(e.lostStreams)} streams were lost` : "";
-  return `messages take ${duration(e.delayNanos)}, usually ${duration(e.usualNanos)}${lost}`;
+  return `messages take ${duration(e.delayNanos)}, usually ${duration(e.baselineNanos)}${lost}`;
 }
 
 const SENTENCES = {

@@ -34,7 +34,7 @@ class FaultInjectorTest {
         @Override
         public CompletionStage<Void> send(Message message) {
             events.add(message.getFrom() + ":" + message.getCommit());
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
 
         @Override
@@ -83,9 +83,9 @@ class FaultInjectorTest {
         set("{\"action\":\"drop\",\"types\":[\"MsgHeartbeat\"],\"from\":\"1\",\"to\":\"2\",\"limit\":2}");
         pass(1, 3);
         Message other = TestMessages.fromPeer(TestMessages.heartbeat(4));
-        assertThat(faults.pass(RoutedMessage.of(other), path) == RaftCallback.TAKEN)
+        assertThat(faults.pass(RoutedMessage.of(other), path) == RaftCallback.ACCEPTED)
                 .isTrue();
-        assertThat(faults.pass(RoutedMessage.of(TestMessages.app(5)), path) == RaftCallback.TAKEN)
+        assertThat(faults.pass(RoutedMessage.of(TestMessages.app(5)), path) == RaftCallback.ACCEPTED)
                 .isTrue();
 
         assertThat(path.events).containsExactly("fault 1", "fault 2", "1:3", "2:4", "1:0");
@@ -154,7 +154,7 @@ class FaultInjectorTest {
         CompletionStage<Void> first = faults.pass(RoutedMessage.of(TestMessages.heartbeat(1)), path);
         CompletionStage<Void> second = faults.pass(RoutedMessage.of(TestMessages.heartbeat(2)), path);
 
-        assertThat(first == RaftCallback.TAKEN).isFalse();
+        assertThat(first == RaftCallback.ACCEPTED).isFalse();
         await().atMost(LIMIT).until(second.toCompletableFuture()::isDone);
         assertThat(first.toCompletableFuture()).isDone();
         await().atMost(LIMIT).untilAsserted(() -> assertThat(path.events).containsExactly("1:1", "1:2"));

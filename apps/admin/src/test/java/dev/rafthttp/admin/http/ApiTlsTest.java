@@ -148,7 +148,7 @@ class ApiTlsTest {
     }
 
     private SSLSocket connect() throws IOException {
-        return (SSLSocket) TlsContexts.load(PeerTls.trusting(trusted(ca).file()))
+        return (SSLSocket) TlsContexts.load(PeerTls.trustOnly(trusted(ca).file()))
                 .getSocketFactory()
                 .createSocket("127.0.0.1", url.getPort());
     }

@@ -26,7 +26,7 @@ class DocumentsTest {
     private static final Instant NOW = Instant.parse("2026-11-30T20:00:00Z");
 
     private record Whole(
-            MemberId member, ClusterId cluster, Optional<String> name, Optional<MemberId> toldBy, List<URI> urls) {}
+            MemberId member, ClusterId cluster, Optional<String> name, Optional<MemberId> reportedBy, List<URI> urls) {}
 
     private static String line(Object document) {
         return Documents.line(Documents.object(document));
@@ -42,7 +42,7 @@ class DocumentsTest {
                 List.of(URI.create("http://x/?a=1&c=2")));
 
         assertThat(line(whole))
-                .isEqualTo("{\"member\":\"a\",\"cluster\":\"cafe\",\"toldBy\":\"b\",\"urls\":[\"http://x/?a=1&c=2\"]}");
+                .isEqualTo("{\"member\":\"a\",\"cluster\":\"cafe\",\"reportedBy\":\"b\",\"urls\":[\"http://x/?a=1&c=2\"]}");
     }
 
     @Test
@@ -102,14 +102,14 @@ class DocumentsTest {
                 .isEqualTo("{\"id\":\"b\",\"urls\":[\"http://10.0.0.2:2380\"],\"dialect\":\"etcd\","
                         + "\"activeSince\":\"2026-11-30T20:00:00Z\",\"received\":9,\"impersonated\":10,"
                         + "\"lanes\":{\"msgapp\":{"
-                        + "\"attached\":false,\"batched\":false,\"queuedMessages\":1,\"queuedBytes\":2,\"underWay\":11,"
+                        + "\"attached\":false,\"batched\":false,\"queuedMessages\":1,\"queuedBytes\":2,\"inFlight\":11,"
                         + "\"sent\":3,\"delivered\":4,"
                         + "\"inDoubt\":5,\"dropped\":{\"queue_full\":6},"
                         + "\"roundTripP50Nanos\":7,\"roundTripP99Nanos\":8,\"lastFailure\":{"
                         + "\"time\":\"2026-11-30T20:00:00Z\",\"reason\":\"connection refused\"},"
                         + "\"encoding\":{\"checksums\":true,\"compression\":\"zstd\",\"bytesBefore\":100,"
                         + "\"bytesAfter\":9,\"checksumMismatches\":1}}},"
-                        + "\"link\":{\"slow\":true,\"score\":1.25,\"delayNanos\":60,\"usualNanos\":10,\"lostStreams\":2},"
+                        + "\"link\":{\"slow\":true,\"score\":1.25,\"delayNanos\":60,\"baselineNanos\":10,\"lostStreams\":2},"
                         + "\"snapshots\":[{\"direction\":\"to\",\"term\":\"2\",\"index\":\"18446744073709551615\","
                         + "\"state\":\"transferring\",\"bytes\":100,\"totalBytes\":400,\"bytesPerSecond\":200,"
                         + "\"remainingSeconds\":1.5,\"retries\":{\"upload_lost\":3},\"lastError\":\"restarted\"},"

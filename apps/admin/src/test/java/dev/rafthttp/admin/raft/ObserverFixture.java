@@ -41,7 +41,7 @@ abstract class ObserverFixture {
                 }
             }
         }
-        links.values().forEach(link -> link.active(true));
+        links.values().forEach(link -> link.activeChanged(true));
         pass(60_000);
         return made;
     }
@@ -76,7 +76,7 @@ abstract class ObserverFixture {
     final void setLinks(MemberId member, boolean isActive) {
         links.forEach((ends, link) -> {
             if (ends.contains(member)) {
-                link.active(isActive);
+                link.activeChanged(isActive);
             }
         });
     }

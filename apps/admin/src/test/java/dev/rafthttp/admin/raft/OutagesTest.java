@@ -60,7 +60,7 @@ class OutagesTest extends ObserverFixture {
         pass(10_000);
         assertThat(observer.status().outages()).extracting(Outage::member).containsExactly(added);
 
-        link.active(true);
+        link.activeChanged(true);
         assertThat(observer.status().outages()).isEmpty();
     }
 
@@ -78,7 +78,7 @@ class OutagesTest extends ObserverFixture {
 
     @Test
     void shouldTellOfOneLinkOnlyWhenItStaysDown() {
-        links.get(List.of(A, C)).active(false);
+        links.get(List.of(A, C)).activeChanged(false);
         assertThat(observer.status().outages()).isEmpty();
         pass(3_000);
 

@@ -106,7 +106,7 @@ public final class PeerTlsOptions {
         }
         PeerTls tls = restrict(files(), names).withMinVersion(minVersion);
         if (crlFile != null) {
-            tls = tls.refusingRevoked(crlFile);
+            tls = tls.withCrl(crlFile);
         }
         checkFiles(tls);
         return Optional.of(tls);
@@ -159,15 +159,15 @@ public final class PeerTlsOptions {
     private PeerTls restrict(PeerTls tls, Function<MemberId, String> names) {
         PeerTls restricted = tls;
         if (allowedCns != null) {
-            restricted = tls.allowing(from(ALLOWED_CN, allowedCns, cns -> new AllowedPeers(cns, List.of())));
+            restricted = tls.withAllowedPeers(from(ALLOWED_CN, allowedCns, cns -> new AllowedPeers(cns, List.of())));
         } else if (allowedHostnames != null) {
             restricted =
-                    tls.allowing(from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
+                    tls.withAllowedPeers(from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
         }
         if (memberNames == null) {
             return restricted;
         }
-        return restricted.boundBy(
+        return restricted.withBinding(
                 memberNames.equals(List.of("any"))
                         ? MemberBinding.NONE
                         : from(MEMBER_NAME, memberNames, templates -> MemberBinding.byName(templates, names)));

@@ -181,11 +181,11 @@ public final class SidecarArguments {
         ApiSettings api = node.settings();
         listeners.add(ApiOptions.LISTEN_NODE, api.listen());
         cluster.self().listen().forEach(url -> listeners.add(listenOption(), url));
-        RemotePolicy remotes = member.acceptsRemotes ? RemotePolicy.ALLOW : RemotePolicy.DENY;
+        RemotePolicy remotes = member.acceptsRemotes ? RemotePolicy.ALLOW_ALL : RemotePolicy.DENY_ALL;
         MemberId self = cluster.self().id();
         return new SidecarOptions(
                 cluster,
-                transportSettings(cluster).with(builder -> builder.remotes(remotes)),
+                transportSettings(cluster).with(builder -> builder.remotePolicy(remotes)),
                 api,
                 callback(listeners),
                 directories.storage(Directories.usual(self, "state"), state -> Directories.usual(self, "snapshots")),

@@ -52,11 +52,11 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     private JettyRaftTransport newTransport() {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(
                         id, options.cluster().id())
-                .peerUrls(peer.urls())
+                .advertisedUrls(peer.urls())
                 .peerDialect(options.cluster().dialect())
                 .serverVersion(options.cluster().version())
                 .closeTimeout(AFTER_REFUSAL)
-                .snapshots(new FileSnapshotStore(options.storage().snapshotDir().resolveSibling("snapshots-of-" + id)));
+                .snapshotReceiver(new FileSnapshotStore(options.storage().snapshotDir().resolveSibling("snapshots-of-" + id)));
         for (URI url : peer.urls()) {
             UrlHost host = UrlHost.of(url);
             builder.listen(host.name(), host.port());

@@ -306,7 +306,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
                 // Other requests that a node forwards to its leader.
             }
         }
-        return RaftCallback.TAKEN;
+        return RaftCallback.ACCEPTED;
     }
 
     private void onCampaign(PeerTransport at, Message message, long nodeTerm) {
@@ -326,11 +326,11 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
 
     private CompletionStage<Void> onLeaderMessage(PeerTransport at, Message message) {
         if (message.getTerm() < term) {
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         if (role == Role.LEADING) {
             startTerm(message.getTerm() + 1);
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         term = message.getTerm();
         isNodeLeading = true;
@@ -350,7 +350,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
             }
             peer(at).step(message).ifPresent(at::send);
         }
-        return RaftCallback.TAKEN;
+        return RaftCallback.ACCEPTED;
     }
 
     private static boolean responds(Follower how, Message message) {

@@ -241,7 +241,7 @@ public final class MemberListClient implements AutoCloseable {
 
     private HttpClient start(Way way) {
         Optional<TlsReloader> files =
-                tls.map(given -> reloader(way.isBound() ? given : given.boundBy(MemberBinding.NONE)));
+                tls.map(given -> reloader(way.isBound() ? given : given.withBinding(MemberBinding.NONE)));
         HttpClient http = threads.newHttpClient(ClientTls.transport(files), TIMEOUT, way.forwardProxy());
         LifeCycle.start(http);
         files.ifPresent(TlsReloader::start);

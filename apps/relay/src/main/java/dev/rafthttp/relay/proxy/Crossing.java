@@ -126,7 +126,7 @@ final class Crossing implements RaftCallback, PostForwarder {
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
         if (!validate(envelope)) {
-            return TAKEN;
+            return ACCEPTED;
         }
         return faults == null
                 ? send(envelope.message(), envelope.peer())
@@ -135,7 +135,7 @@ final class Crossing implements RaftCallback, PostForwarder {
 
     private CompletionStage<Void> send(Message message, MemberId sender) {
         MemberProxy proxy = exit(message, sender);
-        return proxy == null ? TAKEN : proxy.send(message);
+        return proxy == null ? ACCEPTED : proxy.send(message);
     }
 
     @Override
@@ -146,7 +146,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         Message message = envelope.message();
         MemberId sender = envelope.peer();
         if (faults != null && faults.takes(message, sender)) {
-            return TAKEN;
+            return ACCEPTED;
         }
         MemberProxy proxy = exit(message, sender);
         if (proxy == null) {

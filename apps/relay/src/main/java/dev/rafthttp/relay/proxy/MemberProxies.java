@@ -123,7 +123,7 @@ public final class MemberProxies implements AutoCloseable {
     private CompletionStage<Void> verifyAddressee(MemberId id) {
         MemberProxy proxy = proxies.get(id);
         if (proxy == null || !topology.isDirect(id) || couplings.isAttachedFrom(id)) {
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         RelayMember member = proxy.member();
         return verifier.verify(member).thenAccept(verdict -> {

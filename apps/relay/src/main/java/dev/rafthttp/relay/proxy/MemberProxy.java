@@ -92,7 +92,7 @@ public final class MemberProxy implements AutoCloseable {
                 .scheduler(threads.timer())
                 .receiveBudget(received);
         ((BuilderInternals) builder).coupler(couplings.of(member.id(), crossing));
-        uploads.ifPresent(builder::snapshots);
+        uploads.ifPresent(builder::snapshotReceiver);
         traffic.streamsOf(member.id()).forEach(builder::listener);
         this.transport = builder.listener(events.snapshotsOf(member.id())).build(crossing);
         this.internals = TransportInternals.of(transport);
@@ -104,7 +104,7 @@ public final class MemberProxy implements AutoCloseable {
                 () -> this.member.nextHop(),
                 !topology.isDirect(member.id()),
                 paths,
-                settings.access().unauthenticated(),
+                settings.access().unauthenticatedConnections(),
                 threads,
                 relay,
                 internals.runtime().tls(),
@@ -165,9 +165,9 @@ public final class MemberProxy implements AutoCloseable {
     private static JettyRaftTransport.Builder builder(
             RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
         JettyRaftTransport.Builder config = settings.builder(member.id(), topology.cluster())
-                .peerUrls(member.frontends())
+                .advertisedUrls(member.frontends())
                 // Only the membership adds routes.
-                .remotes(RemotePolicy.DENY)
+                .remotePolicy(RemotePolicy.DENY_ALL)
                 .unknownTypes(true)
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {

@@ -40,13 +40,13 @@ public final class RelayEvents implements Coupling.Listener {
             Optional<URI> uplink,
             boolean learner) {}
 
-    private record MemberRemoved(MemberId member, Optional<MemberId> toldBy, String reason) {}
+    private record MemberRemoved(MemberId member, Optional<MemberId> reportedBy, String reason) {}
 
     private record LaneAttached(MemberId from, MemberId to, String lane) {}
 
     private record LaneDetached(MemberId from, MemberId to, String lane, String reason) {}
 
-    private record Delay(MemberId from, MemberId to, double score, long delayNanos, long usualNanos, int lostStreams) {}
+    private record Delay(MemberId from, MemberId to, double score, long delayNanos, long baselineNanos, int lostStreams) {}
 
     private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
 
@@ -117,7 +117,7 @@ public final class RelayEvents implements Coupling.Listener {
 
     /** The relay treats a member as removed from now on. */
     void memberRemoved(Removal removal) {
-        members.add("member-removed", new MemberRemoved(removal.member(), removal.toldBy(), removal.reason()));
+        members.add("member-removed", new MemberRemoved(removal.member(), removal.reportedBy(), removal.reason()));
     }
 
     @Override
@@ -138,7 +138,7 @@ public final class RelayEvents implements Coupling.Listener {
     void slow(MemberId from, MemberId to, LinkStatus link) {
         lanes.add(
                 link.slow() ? "peer-slow" : "peer-recovered",
-                new Delay(from, to, link.score(), link.delayNanos(), link.usualNanos(), link.lostStreams()));
+                new Delay(from, to, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
     }
 
     /** Tells of the snapshots that a member's proxy sends and receives. */

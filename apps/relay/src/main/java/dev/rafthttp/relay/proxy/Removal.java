@@ -9,11 +9,11 @@ import java.util.Optional;
  * A member that has been removed. If the relay's API says so, or a target confirms it, all its requests are refused. If another member
  * only says so in a response, the relay refuses nothing by itself, and passes each such response on.
  *
- * @param toldBy the member that said so; empty if the relay's API did
+ * @param reportedBy the member that said so; empty if the relay's API did
  * @param since when
  * @param reason for people
  */
-public record Removal(MemberId member, Optional<MemberId> toldBy, Instant since, String reason) {
+public record Removal(MemberId member, Optional<MemberId> reportedBy, Instant since, String reason) {
 
     /** By the API, in this run or an earlier one. */
     public static Removal byApi(MemberId member) {
@@ -27,6 +27,6 @@ public record Removal(MemberId member, Optional<MemberId> toldBy, Instant since,
     }
 
     static Removal told(MemberId member, RemovedMemberException cause) {
-        return new Removal(member, Optional.of(cause.toldBy()), Instant.now(), cause.getMessage());
+        return new Removal(member, Optional.of(cause.reportedBy()), Instant.now(), cause.getMessage());
     }
 }

@@ -54,7 +54,7 @@ public record Topology(
     public Topology withMemberNames(Function<MemberId, String> names) {
         Optional<PeerTls> named = tls.map(files -> files.binding().templates().isEmpty()
                 ? files
-                : files.boundBy(MemberBinding.byName(files.binding().templates(), names)));
+                : files.withBinding(MemberBinding.byName(files.binding().templates(), names)));
         return new Topology(cluster, local, listenUplink, named, paths, areListenersPlain, forwardProxy);
     }
 

@@ -118,7 +118,7 @@ public final class Traffic {
         }
 
         @Override
-        public void corrupt(Lane lane) {
+        public void streamCorrupted(Lane lane) {
             in.corrupt();
         }
     }

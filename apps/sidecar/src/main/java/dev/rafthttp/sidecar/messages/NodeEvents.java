@@ -44,7 +44,7 @@ public final class NodeEvents {
 
     private record Peer(MemberId peer) {}
 
-    private record Delay(MemberId peer, double score, long delayNanos, long usualNanos, int lostStreams) {}
+    private record Delay(MemberId peer, double score, long delayNanos, long baselineNanos, int lostStreams) {}
 
     /** @param replica in a group, the {@code to} of the MsgSnap */
     private record SnapshotEnd(
@@ -52,7 +52,7 @@ public final class NodeEvents {
 
     private record Drops(MemberId peer, DropReason reason, List<String> groups) {}
 
-    private record Removal(MemberId member, MemberId toldBy, String reason) {}
+    private record Removal(MemberId member, MemberId reportedBy, String reason) {}
 
     /**
      * @param log receives the events
@@ -115,7 +115,7 @@ public final class NodeEvents {
     public void slow(MemberId peer, LinkStatus link) {
         activity.add(
                 link.slow() ? "peer-slow" : "peer-recovered",
-                new Delay(peer, link.score(), link.delayNanos(), link.usualNanos(), link.lostStreams()));
+                new Delay(peer, link.score(), link.delayNanos(), link.baselineNanos(), link.lostStreams()));
     }
 
     /** A peer says that this member has been removed from the cluster. The node must stop. */
@@ -123,9 +123,9 @@ public final class NodeEvents {
         LOG.error(
                 "this member, {}, has been removed from the cluster, and its node must stop. Peer {} says: {}",
                 names.shown(member),
-                names.shown(cause.toldBy()),
+                names.shown(cause.reportedBy()),
                 cause.getMessage());
-        others.announce("member-removed", new Removal(member, cause.toldBy(), String.valueOf(cause.getMessage())));
+        others.announce("member-removed", new Removal(member, cause.reportedBy(), String.valueOf(cause.getMessage())));
     }
 
     /** A snapshot that the node posted is being sent. */

@@ -134,16 +134,16 @@ public final class NodeInbox {
      * accepted when nothing else waits. Does not block.
      *
      * @param envelope has the peer whose stream or post brought the message
-     * @return {@link RaftCallback#TAKEN} unless the message is backpressured. Otherwise a stage that is completed when
+     * @return {@link RaftCallback#ACCEPTED} unless the message is backpressured. Otherwise a stage that is completed when
      *     there is capacity or the message is taken, on the thread that takes messages. It fails if the inbox is closed
      */
     CompletionStage<Void> put(Envelope envelope) {
         if (isOpenAndEmpty() && consumer.takeDirectly(envelope)) {
             counters.taken.increment();
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         List<Envelope> lost = new ArrayList<>();
-        CompletionStage<Void> admitted = RaftCallback.TAKEN;
+        CompletionStage<Void> admitted = RaftCallback.ACCEPTED;
         synchronized (this) {
             if (closed) {
                 return counters.discard();
@@ -168,7 +168,7 @@ public final class NodeInbox {
         queue.add(envelope);
         if (share.backpressured.isEmpty() && hasCapacity(source, weight)) {
             count(share, 1, weight);
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         }
         CompletableFuture<Void> admitted = new CompletableFuture<>();
         share.backpressured.add(new Backpressured(weight, admitted));

@@ -142,7 +142,7 @@ public final class Outgoing {
             if (transport.enqueue(routed.toEnvelope())) {
                 transport.flush(routed.toEnvelope());
             }
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         };
         return new NodePath(
                 transport,

@@ -60,8 +60,8 @@ public final class IncomingSnapshots implements InlineSnapshotReceiver {
     }
 
     @Override
-    public void makeSpace(long neededBytes) throws IOException {
-        store.makeSpace(neededBytes);
+    public void reclaimSpace(long neededBytes) throws IOException {
+        store.reclaimSpace(neededBytes);
     }
 
     @Override

@@ -141,7 +141,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     }
 
     @Override
-    public synchronized void makeSpace(long neededBytes) throws IOException {
+    public synchronized void reclaimSpace(long neededBytes) throws IOException {
         List<Stored> evictable = evictable();
         if (store.freeBytes() + evictable.stream().mapToLong(Stored::bytes).sum() >= neededBytes) {
             for (Stored file : evictable) {

@@ -128,8 +128,8 @@ public final class NodeStatus implements AdminApi.Subject {
                 observed,
                 node,
                 refused,
-                transport.refusedConnections(),
-                transport.refusedRequests(),
+                transport.rejectedConnections(),
+                transport.rejectedRequests(),
                 status.peers().stream()
                         .map(peer -> PeerDocument.of(peer, names.find(peer.id())))
                         .toList());
@@ -173,7 +173,7 @@ public final class NodeStatus implements AdminApi.Subject {
                                 .counts()
                                 .forEach((reason, messages) -> counter.add(messages, reason.label())),
                         "reason"),
-                Collectors.refusedConnections(transport::refusedConnections));
+                Collectors.refusedConnections(transport::rejectedConnections));
     }
 
     private Node node() {

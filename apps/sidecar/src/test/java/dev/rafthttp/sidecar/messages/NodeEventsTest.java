@@ -23,7 +23,7 @@ class NodeEventsTest {
         List<EventLog.Event> told = log.after(EventLog.Position.START).events();
         assertThat(told).extracting(EventLog.Event::kind).containsExactly("peer-slow", "peer-recovered");
         assertThat(told.get(0).data())
-                .startsWith("{\"peer\":\"b\",\"score\":1.25,\"delayNanos\":52000000,\"usualNanos\":2000000,"
+                .startsWith("{\"peer\":\"b\",\"score\":1.25,\"delayNanos\":52000000,\"baselineNanos\":2000000,"
                         + "\"lostStreams\":1,\"time\":\"");
     }
 }

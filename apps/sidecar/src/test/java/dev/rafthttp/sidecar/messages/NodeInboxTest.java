@@ -37,7 +37,7 @@ class NodeInboxTest {
     private final class Stream {
         private final MemberId peer;
         private long sent;
-        private CompletionStage<Void> last = RaftCallback.TAKEN;
+        private CompletionStage<Void> last = RaftCallback.ACCEPTED;
 
         Stream(long peer) {
             this.peer = new MemberId(peer);

@@ -154,13 +154,13 @@ class ReceivedSnapshotsTest {
         leave(snapshotStore, 3, Duration.ZERO);
         leave(snapshotStore, 4, Duration.ofHours(3));
 
-        snapshotStore.makeSpace(201);
+        snapshotStore.reclaimSpace(201);
         assertThat(indexes(snapshotStore))
                 .as("when evicting would not be enough")
                 .hasSize(4);
-        snapshotStore.makeSpace(100);
+        snapshotStore.reclaimSpace(100);
         assertThat(indexes(snapshotStore)).containsExactly(1L, 3L, 4L);
-        snapshotStore.makeSpace(200);
+        snapshotStore.reclaimSpace(200);
         assertThat(indexes(snapshotStore)).containsExactly(3L, 4L);
     }
 
@@ -184,8 +184,8 @@ class ReceivedSnapshotsTest {
             }
         }
 
-        snapshotStore.makeSpace(30);
-        snapshotStore.makeSpace(40);
+        snapshotStore.reclaimSpace(30);
+        snapshotStore.reclaimSpace(40);
         assertThat(snapshotStore.list())
                 .extracting(FileSnapshotStore.Stored::key)
                 .containsExactly(key(2), new Key(7, TERM, 2), new Key(8, TERM, 2));

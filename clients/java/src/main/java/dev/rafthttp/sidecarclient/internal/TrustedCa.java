@@ -24,7 +24,7 @@ public final class TrustedCa {
      * @throws IOException if the file cannot be read, or holds something else
      */
     public static TrustedCa read(Path file) throws IOException {
-        TlsContexts.load(PeerTls.trusting(file));
+        TlsContexts.load(PeerTls.trustOnly(file));
         return new TrustedCa(file);
     }
 
@@ -40,7 +40,7 @@ public final class TrustedCa {
 
             @Override
             protected void doStart() throws Exception {
-                watch = TlsContexts.watch(PeerTls.trusting(file), this::use);
+                watch = TlsContexts.watch(PeerTls.trustOnly(file), this::use);
                 super.doStart();
             }
 

@@ -179,18 +179,18 @@ final class PeerMeters implements PeerListener {
     }
 
     @Override
-    public void failed(Lane lane) {
+    public void streamFailed(Lane lane) {
         laneCounter(Metric.FAILED_STREAMS, lane).increment();
     }
 
     @Override
-    public void corrupt(Lane lane) {
+    public void streamCorrupted(Lane lane) {
         laneCounter(Metric.CORRUPT_STREAMS, lane).increment();
         counter(Metric.RECEIVE_FAILURES, peer).increment();
     }
 
     @Override
-    public void active(boolean active) {
+    public void activeChanged(boolean active) {
         if (!active) {
             counter(Metric.DISCONNECTS, local, peer).increment();
         }

@@ -84,7 +84,7 @@ public final class ClientTls {
         private final TlsReloader files;
 
         MemberTls(TlsReloader files) {
-            super(files.files().binding().mayReplaceHost());
+            super(files.files().binding().hasUriTemplate());
             this.files = files;
         }
 
@@ -97,7 +97,7 @@ public final class ClientTls {
             URI url = URI.create(origin.asString());
             return dialled.own()
                     .newContext(certificate -> ofHost.refusal(certificate)
-                            .or(() -> files.files().binding().refusalOfDialled(certificate, dialled.peer(), url)));
+                            .or(() -> files.files().binding().serverRejectionReason(certificate, dialled.peer(), url)));
         }
     }
 
@@ -178,7 +178,7 @@ public final class ClientTls {
                             origin.getAddress(),
                             new Certificates(
                                     peer,
-                                    files.files().binding().namesOf(peer, List.of(URI.create(origin.asString()))),
+                                    files.files().binding().expectedNames(peer, List.of(URI.create(origin.asString()))),
                                     files.material(),
                                     shown.computeIfAbsent(peer, first -> new Shown())),
                             origin.getProtocol(),

@@ -99,7 +99,7 @@ public final class ClientTrust {
         if (session == null) {
             return Optional.of(NO_TLS);
         }
-        return List.of(min.andNewer()).contains(session.getProtocol())
+        return List.of(min.enabledProtocols()).contains(session.getProtocol())
                 ? Optional.empty()
                 : Optional.of("it uses " + session.getProtocol() + ", but the minimum is " + min);
     }

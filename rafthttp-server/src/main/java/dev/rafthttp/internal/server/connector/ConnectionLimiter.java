@@ -183,9 +183,9 @@ public final class ConnectionLimiter implements Connection.Listener {
             Set<TrackedConnection> neighbours =
                     unauthenticatedByAddress.computeIfAbsent(tracked.address, any -> new LinkedHashSet<>());
             neighbours.add(tracked);
-            boolean isAddressFull = neighbours.size() > limits.unauthenticatedPerAddress();
+            boolean isAddressFull = neighbours.size() > limits.unauthenticatedConnectionsPerAddress();
             if (!isAddressFull
-                    && unauthenticated.size() <= limits.unauthenticated()
+                    && unauthenticated.size() <= limits.unauthenticatedConnections()
                     && all.size() <= limits.connections()) {
                 tickLater();
                 return tracked;

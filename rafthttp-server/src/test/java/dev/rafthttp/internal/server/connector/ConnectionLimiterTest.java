@@ -155,7 +155,7 @@ class ConnectionLimiterTest {
         }
 
         assertThat(member.isOpen()).isTrue();
-        assertThat(limiter.count(Reason.TOO_MANY)).isEqualTo(1031 - LIMITS.unauthenticated());
+        assertThat(limiter.count(Reason.TOO_MANY)).isEqualTo(1031 - LIMITS.unauthenticatedConnections());
     }
 
     @Test

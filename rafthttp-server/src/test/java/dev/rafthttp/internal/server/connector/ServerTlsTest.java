@@ -77,7 +77,7 @@ class ServerTlsTest {
         PeerConnectors connectors = new PeerConnectors(
                 new HttpConfiguration(),
                 Duration.ofMinutes(5),
-                AccessLimits.OF_JVM,
+                AccessLimits.DEFAULT,
                 Optional.of(reloader),
                 () -> now.addAndGet(stepNanos));
         jetty.setHandler(connectors.before(request -> true, handler));
@@ -126,7 +126,7 @@ class ServerTlsTest {
             half.getOutputStream().write(new byte[] {22, 3, 1, 2, 0, 1});
             assertThat(ask(whole)).isEqualTo("HTTP/1.1 204 No Content");
 
-            stepNanos = AccessLimits.OF_JVM.headerTimeout().toNanos();
+            stepNanos = AccessLimits.DEFAULT.headerTimeout().toNanos();
 
             assertThat(isHungUpOn(silent)).isTrue();
             assertThat(isHungUpOn(half)).isTrue();

@@ -113,7 +113,7 @@ public final class RafthttpLink implements Link {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
             received.accept(envelope.message());
-            return TAKEN;
+            return ACCEPTED;
         }
 
         @Override

@@ -40,7 +40,7 @@ public final class EmbeddedFollower extends FollowerMember {
         super(founders.id(name));
         URI url = founders.url(name);
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id(), founders.cluster())
-                .peerUrls(List.of(url))
+                .advertisedUrls(List.of(url))
                 .serverVersion(version)
                 .unreachableTimeout(PATIENCE)
                 .peerDialect(Dialect.ETCD);

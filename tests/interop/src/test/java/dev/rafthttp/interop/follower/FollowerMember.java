@@ -107,7 +107,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
             failures.add(e);
             throw e;
         }
-        return TAKEN;
+        return ACCEPTED;
     }
 
     @Override

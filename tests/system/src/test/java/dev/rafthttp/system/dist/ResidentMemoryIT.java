@@ -132,7 +132,7 @@ class ResidentMemoryIT {
     private SidecarClient node(int id) {
         RaftCallback counting = envelope -> {
             received.incrementAndGet();
-            return RaftCallback.TAKEN;
+            return RaftCallback.ACCEPTED;
         };
         return SidecarClient.builder(urls.get(3 + id), new MemberId(id), new ClusterId(1), counting)
                 .build();

@@ -76,7 +76,7 @@ final class Member implements RaftCallback, AutoCloseable {
     final Middlebox front;
 
     /** What {@link #process} returns for a MsgApp. */
-    volatile CompletionStage<Void> appendTaken = TAKEN;
+    volatile CompletionStage<Void> appendTaken = ACCEPTED;
 
     private final Combination row;
     private final boolean deviates;
@@ -182,7 +182,7 @@ final class Member implements RaftCallback, AutoCloseable {
                 .peerDialect(row.get(Dialect.class))
                 .groups(row.has(Groups.MANY_GROUPS))
                 .checksums(checksums())
-                .snapshots(row.has(Store.FILE_STORE) ? store : new OwnStore())
+                .snapshotReceiver(row.has(Store.FILE_STORE) ? store : new OwnStore())
                 .unreachableTimeout(Duration.ofSeconds(deviates ? 5 : 4))
                 .streamTimeout(Duration.ofSeconds(deviates ? 40 : 30));
         if (row.has(Hosting.OWN_SERVER)) {
@@ -257,7 +257,7 @@ final class Member implements RaftCallback, AutoCloseable {
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        CompletionStage<Void> taken = envelope.message().getType() == MessageType.MsgApp ? appendTaken : TAKEN;
+        CompletionStage<Void> taken = envelope.message().getType() == MessageType.MsgApp ? appendTaken : ACCEPTED;
         processed.add(envelope);
         return taken;
     }

@@ -139,12 +139,12 @@ class SecuritySettingsIT {
         Path crl = Files.writeString(
                 directory.resolve("crl.pem"),
                 TestCa.pem(ca.revoke(TlsMaterial.load(revoked).certificate())));
-        strict = own.refusingRevoked(crl)
-                .allowing(AllowedPeers.withCommonName("own", "valid", "revoked", "foreign", "elsewhere"))
+        strict = own.withCrl(crl)
+                .withAllowedPeers(AllowedPeers.ofCommonNames("own", "valid", "revoked", "foreign", "elsewhere"))
                 .withMinVersion(TlsVersion.TLS_1_3);
         lax = context(own, both);
         contexts.put(Client.VALID, context(valid, both));
-        contexts.put(Client.NO_CERTIFICATE, TlsContexts.load(PeerTls.trusting(both)));
+        contexts.put(Client.NO_CERTIFICATE, TlsContexts.load(PeerTls.trustOnly(both)));
         contexts.put(Client.OTHER_CA, context(other.mutual(directory, "foreign", "127.0.0.1"), both));
         contexts.put(Client.REVOKED, context(revoked, both));
         contexts.put(Client.NAME_NOT_ALLOWED, context(ca.mutual(directory, "service", "127.0.0.1"), both));
@@ -244,14 +244,14 @@ class SecuritySettingsIT {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
 
         assertThatThrownBy(() ->
-                        builder.tls(serverOnly.refusingRevoked(strict.crlFile().orElseThrow())))
+                        builder.tls(serverOnly.withCrl(strict.crlFile().orElseThrow())))
                 .hasMessageContaining("peers that dial need no certificate");
-        assertThatThrownBy(() -> builder.tls(serverOnly.boundBy(MemberBinding.byName("CN={id}"))))
+        assertThatThrownBy(() -> builder.tls(serverOnly.withBinding(MemberBinding.byName("CN={id}"))))
                 .hasMessageContaining("peers that dial need no certificate");
         assertThatThrownBy(() -> builder.dialTls(own)).hasMessageContaining("a plain listener cannot check one");
         assertThatThrownBy(() -> member().maxPostBytes(2 * MAX_MESSAGE_BYTES).build(raft))
                 .hasMessageContaining("above the message limit");
-        builder.access(AccessLimits.OF_JVM.withConnections(16));
+        builder.accessLimits(AccessLimits.DEFAULT.withConnections(16));
         assertThatThrownBy(() -> builder.build(raft)).hasMessageContaining("only the transport's own server");
         try (JettyRaftTransport limited = builder.listen("127.0.0.1", 0).build(raft)) {
             assertThatThrownBy(() -> limited.mountOn(new ServletContextHandler("/")))
@@ -314,7 +314,7 @@ class SecuritySettingsIT {
     }
 
     private JettyRaftTransport started(JettyRaftTransport.Builder builder) throws IOException {
-        JettyRaftTransport transport = builder.snapshots(
+        JettyRaftTransport transport = builder.snapshotReceiver(
                         new FileSnapshotStore(Files.createTempDirectory(directory, "a")))
                 .build(raft);
         running.push(transport);
