@@ -60,7 +60,8 @@ public record AccessLimits(
             errors.add("connections " + connections + ": expected at least " + MIN_CONNECTIONS);
         }
         if (connectionsPerMember < MIN_CONNECTIONS_PER_MEMBER) {
-            errors.add("connections per member " + connectionsPerMember + ": expected at least " + MIN_CONNECTIONS_PER_MEMBER);
+            errors.add("connections per member " + connectionsPerMember + ": expected at least "
+                    + MIN_CONNECTIONS_PER_MEMBER);
         }
         if (headerTimeout.isNegative() || headerTimeout.isZero()) {
             errors.add("header timeout " + headerTimeout + ": expected more than 0");

@@ -12,8 +12,7 @@ import java.util.Optional;
  * @param peers its peers and remotes, by ID
  * @param removed the report of a peer that this member has been removed; empty if there is none
  */
-public record TransportStatus(
-        MemberId member, ClusterId cluster, List<PeerStatus> peers, Optional<Removal> removed) {
+public record TransportStatus(MemberId member, ClusterId cluster, List<PeerStatus> peers, Optional<Removal> removed) {
     /**
      * The first report that this member was removed from the cluster.
      *

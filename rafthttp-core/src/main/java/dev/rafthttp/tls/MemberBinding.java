@@ -113,7 +113,8 @@ public final class MemberBinding {
         if (!hasUriTemplate()) {
             return templates.contains(HOST) ? Optional.empty() : rejectionReason(certificate, member, dialled);
         }
-        boolean hasUri = expectedNames(member, dialled).stream().anyMatch(name -> isUri(name) && has(certificate, name));
+        boolean hasUri =
+                expectedNames(member, dialled).stream().anyMatch(name -> isUri(name) && has(certificate, name));
         String host = UrlHost.of(url).name();
         return hasUri || CertificateNames.isForHost(certificate, host)
                 ? rejectionReason(certificate, member, dialled)

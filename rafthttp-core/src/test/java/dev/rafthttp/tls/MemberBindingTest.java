@@ -75,7 +75,8 @@ class MemberBindingTest {
                 "{name} | beta",
             })
     void shouldNotSpeakForAMemberWhenTheNameIsAnotherOrInAnotherPlace(String template, String name) {
-        assertThat(named(template).rejectionReason(certificate(name), ALPHA, URLS)).isPresent();
+        assertThat(named(template).rejectionReason(certificate(name), ALPHA, URLS))
+                .isPresent();
     }
 
     @Test
@@ -83,7 +84,8 @@ class MemberBindingTest {
         X509Certificate shared = ca.issue("etcd", "10.0.0.1", "10.0.0.2").certificate();
 
         assertThat(MemberBinding.BY_HOST.rejectionReason(shared, ALPHA, URLS)).isEmpty();
-        assertThat(MemberBinding.BY_HOST.rejectionReason(shared, BETA, URLS_OF_BETA)).isEmpty();
+        assertThat(MemberBinding.BY_HOST.rejectionReason(shared, BETA, URLS_OF_BETA))
+                .isEmpty();
     }
 
     @Test
@@ -91,7 +93,8 @@ class MemberBindingTest {
         X509Certificate old = ca.issueForUri("urn:any", "alpha.example.org").certificate();
 
         assertThat(MemberBinding.BY_HOST.rejectionReason(old, ALPHA, URLS)).isEmpty();
-        assertThat(MemberBinding.BY_HOST.rejectionReason(old, BETA, URLS_OF_BETA)).isPresent();
+        assertThat(MemberBinding.BY_HOST.rejectionReason(old, BETA, URLS_OF_BETA))
+                .isPresent();
     }
 
     @Test

@@ -106,7 +106,8 @@ final class Inbox {
     }
 
     private CompletionStage<Void> callRaft(Envelope envelope) throws Exception {
-        return Objects.requireNonNull(callback.process(envelope), "process returned null: expected ACCEPTED or a stage");
+        return Objects.requireNonNull(
+                callback.process(envelope), "process returned null: expected ACCEPTED or a stage");
     }
 
     private CompletionStage<Void> process(Lane lane, Envelope envelope) {

@@ -132,8 +132,9 @@ final class PeerTrust extends X509ExtendedTrustManager {
                         revocation, new CertPathValidatorException(revocation, null, null, -1, BasicReason.REVOKED));
             }
         }
-        String refusal =
-                allowed.rejectionReason(chain[0]).or(() -> identity.refusal(chain[0])).orElse(null);
+        String refusal = allowed.rejectionReason(chain[0])
+                .or(() -> identity.refusal(chain[0]))
+                .orElse(null);
         if (refusal != null) {
             throw new PeerNotAllowedException(refusal);
         }

@@ -61,7 +61,8 @@ class AllowedPeersTest {
     void shouldRefuseACertificateWhenItsCommonNameIsNotOnTheList(String subject, String name) {
         X509Certificate certificate = certificate(subject, "member-1", "member", "127.0.0.1");
 
-        assertThat(AllowedPeers.ofCommonNames(name).rejectionReason(certificate)).isPresent();
+        assertThat(AllowedPeers.ofCommonNames(name).rejectionReason(certificate))
+                .isPresent();
     }
 
     @ParameterizedTest
