@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the large snapshot chunks that {@link MicroRaftTransport} sends as snapshot data: puts each back into its
- * message, and gives that to the transport's callback. MicroRaft stores it. Thread-safe.
+ * Receives the large snapshot chunks that {@link MicroRaftTransport} sends as snapshot data. Reassembles the original
+ * message and passes it to the transport's callback, so that MicroRaft stores the chunk. Thread-safe.
  */
 public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkReceiver.class);
@@ -26,10 +26,10 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
     private final boolean isTemporary;
 
     /**
-     * Creates the directory if it does not exist.
+     * Creates a receiver, and its directory if necessary.
      *
-     * @param directory keeps the chunks while they arrive; null for a temporary one, which {@link #close} deletes
-     * @throws UncheckedIOException if it cannot be created
+     * @param directory the directory for incoming chunks, or null for a temporary one that {@link #close} deletes
+     * @throws UncheckedIOException if the directory cannot be created
      */
     public ChunkReceiver(@Nullable Path directory) {
         isTemporary = directory == null;

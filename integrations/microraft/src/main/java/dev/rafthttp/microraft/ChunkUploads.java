@@ -19,19 +19,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends MicroRaft's snapshot chunks, the large ones as snapshots with data, which the transport resumes.
+ * Sends MicroRaft's snapshot chunks. Large chunks are sent as snapshot data, so that the transport can resume them.
  *
- * <p>A member gets one large chunk at a time, because all chunks have the same term and index. It asks again and again
- * while it waits, so a request for the chunk under way is dropped, and only the newest other one waits. After a
- * failure, it asks again too.
+ * <p>Only one large chunk per member is in flight, because all chunks share a term and index. The member repeats its
+ * request while waiting, so duplicates of the in-flight chunk are dropped and only the latest other chunk is queued.
+ * The member also retries after a failure.
  *
- * <p>Any thread. Guarded by its own lock, which is not held while it calls the transport.
+ * <p>Thread-safe. The transport is called without holding the lock.
  */
 final class ChunkUploads {
-    /** With the rest of its message, a smaller chunk passes a proxy that limits bodies to 1 MB. */
+    /** Smaller chunks, including message overhead, fit through a proxy with a 1 MB body limit. */
     private static final int LARGE_BYTES = 512 << 10;
 
-    /** A chunk is in the heap twice while it is decoded. */
+    /** Decoding temporarily holds two copies of a chunk on the heap. */
     private static final long MAX_BYTES =
             Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4);
 
@@ -41,18 +41,18 @@ final class ChunkUploads {
     private final Map<RaftEndpoint, Key> underWay = new HashMap<>();
     private final Map<RaftEndpoint, Upload> next = new HashMap<>();
 
-    /** @param term of the message: a member ignores a chunk that was sent in an earlier one */
+    /** @param term the message's term, included because a member ignores chunks sent in an earlier term */
     private record Key(int term, long snapshotIndex, int chunkIndex) {}
 
     /**
-     * A message without its chunk, which only announces the snapshot. So a receiver that does not read the data
-     * installs nothing wrong.
+     * A chunk upload. The message omits the chunk and only announces the snapshot, so it is harmless to a receiver that
+     * ignores the data.
      *
-     * @param data the index of the chunk in 4 bytes, and the chunk
+     * @param data the 4-byte chunk index followed by the chunk
      */
     private record Upload(Key key, Message message, ByteString data) {}
 
-    /** @param uploader the transport's {@code sendSnapshot}, with the envelope of the replica's group */
+    /** @param uploader wraps the message in the group's envelope and calls the transport's {@code sendSnapshot} */
     ChunkUploads(
             RaftpbMapping mapping,
             Consumer<Message> send,
@@ -102,7 +102,7 @@ final class ChunkUploads {
     }
 
     private void start(RaftEndpoint to, Upload upload) {
-        // The transport logs a failure.
+        // Failures are logged by the transport.
         uploader.apply(upload.message, SnapshotSource.of(upload.data.newInput(), upload.data.size()))
                 .whenComplete((done, failure) -> {
                     Upload waiting = takeNext(to);
@@ -123,7 +123,7 @@ final class ChunkUploads {
     }
 
     /**
-     * Puts a chunk that came as snapshot data back into its message.
+     * Reassembles a message from its announcement and snapshot data.
      *
      * @throws IOException if either is corrupt, or the chunk is too large for the heap
      */

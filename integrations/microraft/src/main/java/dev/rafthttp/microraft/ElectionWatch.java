@@ -11,24 +11,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Works around a bug of MicroRaft 0.7 by which an election may never begin. A follower that has just come back may hear
- * from the leader of its own term while its pre-vote is under way. MicroRaft then never ends that pre-vote, and as long
- * as it lasts, the follower does not react when its leader falls silent. If this follower has the longest log, no other
- * member can be elected either.
+ * Works around a MicroRaft 0.7 bug that can prevent elections. If a restarted follower receives a message from the
+ * leader of its own term during a pre-vote, MicroRaft never ends the pre-vote, and the follower ignores later leader
+ * timeouts. If that follower has the longest log, no other member can be elected either.
  *
- * <p>The check runs on the node's executor, the only thread that may use MicroRaft's state.
+ * <p>The check runs on the node's executor, the only thread that may access MicroRaft's state.
  */
 final class ElectionWatch {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionWatch.class);
 
-    /** MicroRaft's own class, because its interface does not show pre-votes. */
+    /** The implementation class is required because the interface does not expose pre-vote state. */
     private final RaftNodeImpl raft;
 
     private ElectionWatch(RaftNodeImpl raft) {
         this.raft = raft;
     }
 
-    /** Checks a node once per heartbeat period, as MicroRaft checks its leader, until it terminates. Any thread. */
+    /** Starts checking a node once per heartbeat period until it terminates. May be called from any thread. */
     static void start(RaftNode node) {
         if (node instanceof RaftNodeImpl raft) {
             new ElectionWatch(raft).schedule();

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Gives the IDs in one entry or snapshot the URLs that came with them. Immutable. */
+/** Resolves the member IDs in an entry or snapshot to endpoints, using the accompanying URLs. Immutable. */
 final class Endpoints {
     private final Map<Long, RaftEndpoint> withUrls = new HashMap<>();
 
@@ -27,7 +27,7 @@ final class Endpoints {
         }
     }
 
-    /** The URLs of those endpoints that have any, once per member. */
+    /** Returns the URLs of each distinct endpoint, skipping endpoints without URLs. */
     static List<MemberUrls> urlsOf(Collection<RaftEndpoint> endpoints) {
         return endpoints.stream()
                 .map(MemberEndpoint.class::cast)

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Converts raftpb's messages into MicroRaft's. The inverse of {@link ToRaftpb}. Immutable. */
+/** Converts raftpb messages to MicroRaft messages. The inverse of {@link ToRaftpb}. Immutable. */
 final class FromRaftpb {
     private final Object groupId;
     private final RaftModelFactory models;

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the peers of a transport equal to the members of a group. A member becomes a peer when its addition is appended, and stays
- * one until its removal is committed. MicroRaft's thread changes the state; the transport's threads only ask.
+ * Keeps a transport's peers in sync with a group's members. A peer is added when its addition is appended, and removed
+ * when its removal is committed. Only MicroRaft's thread modifies the state; transport threads only read it.
  */
 final class GroupPeers {
     private final MemberEndpoint local;
@@ -26,14 +26,14 @@ final class GroupPeers {
         this.local = local;
     }
 
-    /** Before the node starts. */
+    /** Adds the initial members. Must be called before the node starts. */
     void begin(Collection<RaftEndpoint> initial, RaftTransport transport) {
         members = Set.copyOf(initial);
         committed = members;
         initial.forEach(member -> add(member, transport));
     }
 
-    /** Makes an endpoint a peer, if it has URLs and is not one yet. */
+    /** Adds an endpoint as a peer if it has URLs and is not a peer yet. */
     void add(RaftEndpoint endpoint, RaftTransport transport) {
         if (endpoint instanceof MemberEndpoint member
                 && !member.urls().isEmpty()
@@ -50,7 +50,7 @@ final class GroupPeers {
                 new HashSet<>(report.getCommittedMembers().getMembers());
         Set<RaftEndpoint> now = new HashSet<>(report.getEffectiveMembers().getMembers());
         now.addAll(nowCommitted);
-        // An addition that was only appended, and then truncated, is not a removal.
+        // Only committed members count as removed; an uncommitted addition may simply have been truncated.
         committed.stream()
                 .filter(member -> !now.contains(member))
                 .map(GroupPeers::id)
@@ -59,7 +59,7 @@ final class GroupPeers {
             removed.remove(id(member));
             add(member, transport);
         }
-        // A leader that has removed itself is heard for as long as it leads.
+        // A leader that has removed itself remains a peer until it steps down.
         if (newLeader != null && members.contains(newLeader)) {
             now.add(newLeader);
         }
@@ -75,16 +75,16 @@ final class GroupPeers {
     }
 
     /**
-     * Whether to tell a member that it has been removed. MicroRaft does not: a leader sends a follower nothing from the moment it
-     * appends the removal. Only the leader tells, because any other member may still be applying old changes.
+     * Returns whether to notify a member of its removal. MicroRaft never does: the leader stops sending to a follower
+     * once it appends the removal. Only the leader notifies, because other members may still be applying old changes.
      */
     boolean isRemoved(MemberId id) {
         return local.equals(leader) && removed.contains(id);
     }
 
     /**
-     * Whether an unknown member may introduce itself. A member that has missed the addition of today's leader, or of a candidate,
-     * can learn of it from nobody else. It knows no leader then.
+     * Returns whether to accept an unknown member as a remote. A member that missed the addition of the current leader
+     * or of a candidate knows no leader, and can only learn about the new member from that member itself.
      */
     boolean admits(MemberId id) {
         return leader == null && !removed.contains(id);

@@ -17,17 +17,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 
-/** The Raft node of one of the {@link MicroRaftGroups}, which sends and receives in envelopes. Thread-safe. */
+/** One group's Raft node within {@link MicroRaftGroups}. Wraps its messages in envelopes. Thread-safe. */
 final class GroupReplica {
     private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
 
     private final RaftNode node;
     private final MicroRaftCallback callback;
 
-    /** What the replicas of one member share. */
+    /** State shared by all replicas on a member. */
     record Host(MemberId id, RaftTransport transport, OperationCodec operations, LongFunction<MemberId> memberOf) {}
 
-    /** @param terminated is called on {@code thread} when the node has terminated, for whatever reason */
+    /** @param terminated called on {@code thread} when the node terminates for any reason */
     GroupReplica(
             Host host,
             long group,
@@ -73,14 +73,17 @@ final class GroupReplica {
         return MemberEndpoint.idOf(node.getLocalEndpoint());
     }
 
-    /** Ignores a message for an earlier or later replica of the group on this member: MicroRaft would take it as its own. */
+    /**
+     * Delivers a message to the node. Ignores messages for other incarnations of the replica, which MicroRaft would
+     * accept.
+     */
     void process(Envelope envelope) throws IOException {
         if (envelope.message().getTo() == id()) {
             callback.process(envelope);
         }
     }
 
-    /** Runs a node on a thread that other nodes use too, and that outlives it. */
+    /** Runs a node on a shared thread that outlives the node. */
     private record SharedThread(ScheduledExecutorService thread, Runnable terminated)
             implements RaftNodeExecutor, RaftNodeLifecycleAware {
         @Override

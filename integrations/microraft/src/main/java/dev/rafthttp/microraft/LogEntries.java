@@ -10,8 +10,8 @@ import io.microraft.model.log.LogEntry;
 import java.io.IOException;
 
 /**
- * Converts log entries. An operation of the state machine becomes an EntryNormal, and a change of the group's members
- * an EntryConfChange. Immutable.
+ * Converts log entries. State machine operations map to EntryNormal, and membership changes to EntryConfChange.
+ * Immutable.
  */
 final class LogEntries {
     private final RaftModelFactory models;
@@ -54,9 +54,9 @@ final class LogEntries {
     }
 
     /**
-     * Converts a term of raftpb, which has 64 bits, into one of MicroRaft, which has 31.
+     * Narrows a 64-bit raftpb term to MicroRaft's 31-bit term.
      *
-     * @throws IllegalArgumentException if the term has more bits
+     * @throws IllegalArgumentException if the term is out of range
      */
     static int term(long term) {
         if (term < 0 || term > Integer.MAX_VALUE) {

@@ -11,35 +11,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member as an endpoint of MicroRaft. Endpoints with the same ID are equal, because a message names only the ID of its sender.
+ * A MicroRaft endpoint for a member. Equality is based on the ID alone, because messages contain only the sender's ID.
  *
- * @param urls where peers reach the member, each of the form {@code http://host:port} or {@code https://host:port}. They are
- *     replicated with the group's members. Empty if the peers are set in another way, as in a sidecar
+ * @param urls the member's peer URLs, of the form {@code http://host:port} or {@code https://host:port}, which are
+ *     replicated with the group membership. Empty if peers are configured elsewhere, such as in a sidecar
  */
 public record MemberEndpoint(MemberId id, List<URI> urls) implements RaftEndpoint {
 
     /**
-     * Checks the URLs, so that none that is invalid gets into the log.
+     * Validates the URLs, so that invalid ones never enter the log.
      *
-     * @throws IllegalArgumentException if a URL has another form
+     * @throws IllegalArgumentException if a URL is invalid
      */
     public MemberEndpoint {
         urls = urls.isEmpty() ? List.of() : PeerUrls.check(urls);
     }
 
-    /** An endpoint without URLs. */
+    /** Creates an endpoint without URLs. */
     public MemberEndpoint(MemberId id) {
         this(id, List.of());
     }
 
-    /** The endpoint with an ID, and any number of URLs. */
+    /** Returns an endpoint with the given ID and URLs. */
     public static MemberEndpoint of(long id, String... urls) {
         return new MemberEndpoint(
                 new MemberId(id),
                 urls.length == 0 ? List.of() : Stream.of(urls).map(URI::create).toList());
     }
 
-    /** Endpoints with IDs from the wire, in their order. */
+    /** Converts wire IDs to endpoints, preserving their order. */
     public static List<RaftEndpoint> of(Iterable<Long> ids) {
         List<RaftEndpoint> endpoints = new ArrayList<>();
         ids.forEach(id -> endpoints.add(of(id)));
@@ -47,9 +47,9 @@ public record MemberEndpoint(MemberId id, List<URI> urls) implements RaftEndpoin
     }
 
     /**
-     * An endpoint's ID for the wire.
+     * Returns an endpoint's wire ID.
      *
-     * @throws IllegalArgumentException if it is not a {@link MemberEndpoint}
+     * @throws IllegalArgumentException if the endpoint is not a {@link MemberEndpoint}
      */
     public static long idOf(RaftEndpoint endpoint) {
         if (endpoint instanceof MemberEndpoint member) {
@@ -58,12 +58,12 @@ public record MemberEndpoint(MemberId id, List<URI> urls) implements RaftEndpoin
         throw new IllegalArgumentException("endpoint " + endpoint + " is a " + endpoint.getClass() + ", not a member");
     }
 
-    /** The IDs of endpoints for the wire, in their order. Throws what {@link #idOf} throws. */
+    /** Converts endpoints to wire IDs with {@link #idOf}, preserving their order. */
     public static List<Long> idsOf(Collection<RaftEndpoint> endpoints) {
         return endpoints.stream().map(MemberEndpoint::idOf).toList();
     }
 
-    /** The {@link MemberId}. */
+    /** Returns the {@link MemberId}. */
     @Override
     public Object getId() {
         return id;

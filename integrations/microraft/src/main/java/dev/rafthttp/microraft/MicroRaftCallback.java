@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives for MicroRaft: converts raftpb's messages into MicroRaft's, and gives them to the Raft node. Thread-safe.
+ * Converts received raftpb messages and delivers them to a MicroRaft node. Thread-safe.
  *
- * <p>It also starts an election when MicroRaft 0.7 fails to, because a leader interrupted a pre-vote and then fell silent.
+ * <p>Also works around a MicroRaft 0.7 bug that prevents an election if a leader interrupts a pre-vote and then fails.
  */
 public final class MicroRaftCallback implements RaftCallback {
     private static final Logger LOG = LoggerFactory.getLogger(MicroRaftCallback.class);
@@ -34,11 +34,11 @@ public final class MicroRaftCallback implements RaftCallback {
     private volatile @Nullable RaftNode node;
 
     /**
-     * Prepares a callback. The node can be created later.
+     * Creates a callback. The node can be attached later.
      *
-     * @param member the node's own ID
-     * @param removed called when the member has been removed from its cluster. The node then already terminates. Called
-     *     on a thread of the transport
+     * @param member the local member's ID
+     * @param removed called on a transport thread when the member is removed from the cluster, after the node has begun
+     *     to terminate
      */
     public MicroRaftCallback(MemberId member, RaftpbMapping mapping, Consumer<RemovedMemberException> removed) {
         this(member, mapping, removed, id -> false);
@@ -56,16 +56,16 @@ public final class MicroRaftCallback implements RaftCallback {
         this.removed = removed;
     }
 
-    /** Sets the node that gets the messages. To be called once, before the transport is started. */
+    /** Sets the node that receives the messages. Must be called once, before the transport starts. */
     public void attach(RaftNode raftNode) {
         node = raftNode;
     }
 
     /**
-     * Gives a message to the node. Never blocks, because MicroRaft queues the message for its own thread. The queue
-     * stays short, because MicroRaft sends a follower only one append at a time.
+     * Delivers a message to the node. Never blocks, because MicroRaft queues the message for its own thread. The queue
+     * stays short because MicroRaft has only one append in flight per follower.
      *
-     * @throws IllegalArgumentException if MicroRaft has no such message
+     * @throws IllegalArgumentException if the message type has no MicroRaft equivalent
      * @throws IOException if the message is corrupt
      * @throws IllegalStateException if no node is attached
      */
@@ -76,7 +76,7 @@ public final class MicroRaftCallback implements RaftCallback {
 
     private CompletionStage<Void> process(Message message) throws IOException {
         RaftNode target = node();
-        // Not in attach: a scheduled task would start the thread of a node that may never run.
+        // Start lazily: scheduling in attach() would start the thread of a node that may never run.
         if (!isWatching.get() && isWatching.compareAndSet(false, true)) {
             ElectionWatch.start(target);
         }
@@ -88,19 +88,19 @@ public final class MicroRaftCallback implements RaftCallback {
         return ACCEPTED;
     }
 
-    /** False, except in a {@link MicroRaftMember}: MicroRaft does not remember the members that have been removed. */
+    /** Returns false unless used by a {@link MicroRaftMember}, because MicroRaft does not track removed members. */
     @Override
     public boolean isIdRemoved(MemberId id) {
         return isRemoved.test(id);
     }
 
-    /** Only logs, because MicroRaft itself notices missing responses. */
+    /** Only logs the report, because MicroRaft detects missing responses itself. */
     @Override
     public void reportUnreachable(MemberId id) {
         LOG.debug("member {}: member {} is unreachable", member, id);
     }
 
-    /** Only logs, because a member asks again for a chunk that does not arrive. */
+    /** Only logs the report, because the follower requests missing chunks again. */
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
         LOG.debug("member {}: snapshot chunk to member {}: {}", member, snapshot.peer(), status);

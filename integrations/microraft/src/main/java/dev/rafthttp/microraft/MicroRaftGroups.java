@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member with replicas of many MicroRaft groups, which share a transport and a few threads. Thread-safe.
+ * A member that hosts replicas of many MicroRaft groups on one transport and a few shared threads. Thread-safe.
  *
  * <pre>{@code
  * MicroRaftGroups groups = MicroRaftGroups.builder(cluster, local, members).build(operations);
@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  *         .setLocalEndpoint(local).setInitialGroupMembers(replicas).setStateMachine(stateMachine)).join();
  * }</pre>
  *
- * <p>Members outlive groups, so the peers do not follow any group: change them on the {@link #transport}. The endpoints inside a group
- * are {@link MemberEndpoint}s with replica IDs, and need no URLs.
+ * <p>Members outlive groups, so peers are independent of group membership; manage them through the {@link #transport}.
+ * The endpoints within a group are {@link MemberEndpoint}s with replica IDs, and need no URLs.
  */
 public final class MicroRaftGroups implements AutoCloseable {
     private final Map<Long, GroupReplica> replicas = new ConcurrentHashMap<>();
@@ -46,20 +46,21 @@ public final class MicroRaftGroups implements AutoCloseable {
     private final GroupReplica.Host host;
     private final List<ScheduledExecutorService> threads;
 
-    /** Guarded by this, as is the order of starts and terminations. */
+    /** Guarded by this. The lock also orders node starts and terminations. */
     private boolean isClosed;
 
-    /** Decides whether a member gets a replica of a group that it has none of. */
+    /** Decides whether to create a local replica for an unknown group. */
     @FunctionalInterface
     public interface UnknownGroupHandler {
         /**
-         * Gets a message for an unknown group. If it {@linkplain MicroRaftGroups#add adds} the group, the new replica gets the message.
-         * Otherwise the message is dropped, and MicroRaft repeats it. Called by the transport's threads, one at a time. Must not block.
+         * Handles a message for an unknown group. If the handler {@linkplain MicroRaftGroups#add adds} the group, the
+         * new replica receives the message. Otherwise the message is dropped and MicroRaft retries it. Calls are
+         * serialized, run on transport threads, and must not block.
          *
-         * <p>Messages also come for replicas that were removed. Never add one of these again without its store: it would have
-         * forgotten its votes and its log.
+         * <p>Messages may also arrive for removed replicas. Never recreate such a replica without its store, because it
+         * would lose its votes and its log.
          *
-         * @param envelope the {@code to} of its message is the ID of the replica that the sender expects here
+         * @param envelope the received envelope; its message's {@code to} is the replica ID that the sender expects
          */
         void handle(MicroRaftGroups groups, Envelope envelope);
     }
@@ -83,10 +84,10 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Begins to configure a member.
+     * Returns a builder for a member.
      *
-     * @param local this member
-     * @param members the first peers. This member may be among them
+     * @param local the local member
+     * @param members the initial peers, which may include the local member
      * @throws IllegalArgumentException if an endpoint has no URL
      */
     public static Builder builder(ClusterId cluster, MemberEndpoint local, Collection<MemberEndpoint> members) {
@@ -95,30 +96,30 @@ public final class MicroRaftGroups implements AutoCloseable {
         return new Builder(cluster, local, List.copyOf(members));
     }
 
-    /** The transport, for its peers and its status. */
+    /** Returns the transport, for managing peers and reading its status. */
     public JettyRaftTransport transport() {
         return transport;
     }
 
     /**
-     * Starts the transport. Add the groups that a store has kept before, so that none of them is taken for unknown.
+     * Starts the transport. Add all restored groups first, so that none is treated as unknown.
      *
      * @throws java.io.UncheckedIOException if the address cannot be bound
-     * @throws IllegalStateException if the member has been started or closed before
+     * @throws IllegalStateException if the member was already started or closed
      */
     public void start() {
         transport.start();
     }
 
     /**
-     * Makes and starts this member's replica of a group. Does not block. A replica that terminates is removed.
+     * Creates and starts the local replica of a group, without blocking. The replica is removed when it terminates.
      *
-     * @param group the group's ID, unsigned and not 0
-     * @param node has the state machine, and the endpoints or the restored state. This method sets the group, the transport, the
-     *     executor and the model factory
-     * @return completed with the node when it has started, on its thread
-     * @throws IllegalArgumentException if the group is 0, or the local endpoint is a replica of another member
-     * @throws IllegalStateException if the group has a replica here, or the member is closed
+     * @param group the unsigned, nonzero group ID
+     * @param node a builder with the state machine and either the endpoints or the restored state. This method sets the
+     *     group ID, transport, executor and model factory
+     * @return a future that completes on the node's thread once the node has started
+     * @throws IllegalArgumentException if the group is 0, or the local endpoint belongs to another member
+     * @throws IllegalStateException if the group already has a local replica, or the member is closed
      */
     public synchronized CompletableFuture<RaftNode> add(long group, RaftNodeBuilder node) {
         if (group == Envelope.NO_GROUP) {
@@ -142,10 +143,10 @@ public final class MicroRaftGroups implements AutoCloseable {
     }
 
     /**
-     * Terminates this member's replica of a group, if there is one. Does not block, and does not change the group's members. MicroRaft
-     * does not tell a follower that it has been removed from its group, so call this then.
+     * Terminates the local replica of a group, if any, without blocking or changing the group's membership. MicroRaft
+     * does not notify a removed follower, so call this method after removing the replica from its group.
      *
-     * @return completed when the node has terminated, on its thread
+     * @return a future that completes on the node's thread once the node has terminated
      */
     public synchronized CompletableFuture<Void> remove(long group) {
         GroupReplica replica = replicas.remove(group);
@@ -154,17 +155,19 @@ public final class MicroRaftGroups implements AutoCloseable {
                 : replica.node().terminate().thenAccept(terminated -> {});
     }
 
-    /** This member's node of a group, which replicates, queries and changes the group's members. */
+    /** Returns the local node of a group, for replication, queries and membership changes. */
     public Optional<RaftNode> node(long group) {
         return Optional.ofNullable(replicas.get(group)).map(GroupReplica::node);
     }
 
-    /** The IDs of the groups that have a replica here now. */
+    /** Returns the IDs of the groups that currently have a local replica. */
     public Set<Long> groups() {
         return Set.copyOf(replicas.keySet());
     }
 
-    /** Closes the transport, and waits until all nodes have terminated. Not on a thread of MicroRaft or of the transport. */
+    /**
+     * Closes the transport and waits for all nodes to terminate. Must not be called on a MicroRaft or transport thread.
+     */
     @Override
     public void close() {
         synchronized (this) {
@@ -179,7 +182,8 @@ public final class MicroRaftGroups implements AutoCloseable {
             CompletableFuture.allOf(groups().stream().map(this::remove).toArray(CompletableFuture<?>[]::new))
                     .join();
         } finally {
-            // A node that was removed just before may still be terminating. Timers are dropped.
+            // Queue the shutdown behind any recently removed node that is still terminating. Pending timers are
+            // discarded.
             threads.forEach(thread ->
                     CompletableFuture.runAsync(thread::shutdownNow, thread).join());
         }
@@ -197,7 +201,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         return replicas.get(envelope.group());
     }
 
-    /** Takes what the transport receives. It needs no reports, because MicroRaft repeats what gets no response. */
+    /** Dispatches received messages to replicas. Ignores delivery reports, because MicroRaft retries on its own. */
     private final class Receiver implements RaftCallback {
         @Override
         public CompletionStage<Void> process(Envelope envelope) throws IOException {
@@ -212,7 +216,9 @@ public final class MicroRaftGroups implements AutoCloseable {
             return ACCEPTED;
         }
 
-        /** The transport has authenticated the member, but knows nothing of replicas. */
+        /**
+         * Verifies that the sending replica belongs to the sending member. The transport only authenticates members.
+         */
         private void check(Envelope envelope) throws IOException {
             if (envelope.group() == Envelope.NO_GROUP) {
                 throw withoutGroup(envelope.message());
@@ -232,7 +238,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         }
     }
 
-    /** The options of a member. Not thread-safe. */
+    /** A builder for {@link MicroRaftGroups}. Not thread-safe. */
     public static final class Builder {
         private final ClusterId cluster;
         private final MemberEndpoint local;
@@ -251,38 +257,39 @@ public final class MicroRaftGroups implements AutoCloseable {
             listen = options -> MicroRaftMember.listenAtUrls(local, options);
         }
 
-        /** Listens at an address, such as {@code 0.0.0.0}. Default: at the host and port of each URL of this member. */
+        /** Sets the listen address, such as {@code 0.0.0.0}. Defaults to the host and port of each local URL. */
         public Builder listen(String host, int port) {
             listen = options -> options.listen(host, port);
             return this;
         }
 
-        /** Sets options of the transport, such as TLS. */
+        /** Customizes the transport, for example to enable TLS. */
         public Builder transport(Consumer<JettyRaftTransport.Builder> options) {
             transportOptions = transportOptions.andThen(options);
             return this;
         }
 
         /**
-         * Tells on which member a replica is, by its ID. A replica that returns to a member needs a new ID, so an ID may consist of
-         * the member's and a counter. Called for each message, by any thread. Default: a replica has the ID of its member.
+         * Sets the function that maps a replica ID to its member. A recreated replica needs a new ID, which may combine
+         * the member ID with a counter. The function is called for each message, from any thread. By default, a replica
+         * has its member's ID.
          */
         public Builder memberOfReplica(LongFunction<MemberId> placement) {
             memberOf = placement;
             return this;
         }
 
-        /** Gets the messages for groups that have no replica here. Default: they are dropped. */
+        /** Sets the handler for messages to groups without a local replica. By default, such messages are dropped. */
         public Builder unknownGroups(UnknownGroupHandler handler) {
             unknownGroups = handler;
             return this;
         }
 
         /**
-         * Sets the number of threads that run the nodes. A group always has the same one, so a store or a state machine that blocks
-         * delays the other groups of its thread. Default: one per processor.
+         * Sets the number of threads that run the nodes. Each group is pinned to one thread, so a blocking store or
+         * state machine delays the other groups on that thread. Defaults to the number of processors.
          *
-         * @throws IllegalArgumentException if it is below 1
+         * @throws IllegalArgumentException if {@code count} is less than 1
          */
         public Builder threads(int count) {
             if (count < 1) {
@@ -292,18 +299,18 @@ public final class MicroRaftGroups implements AutoCloseable {
             return this;
         }
 
-        /** As {@link MicroRaftMember.Builder#uploadDirectory}. */
+        /** Sets the directory for incoming snapshot chunks. See {@link MicroRaftMember.Builder#uploadDirectory}. */
         public Builder uploadDirectory(Path directory) {
             uploadDirectory = directory;
             return this;
         }
 
         /**
-         * Makes the member, without groups.
+         * Builds a member with no groups.
          *
-         * @param operations converts the operations and snapshot chunks of all groups
+         * @param operations the codec for the operations and snapshot chunks of all groups
          * @throws IllegalArgumentException if an option is invalid
-         * @throws java.io.UncheckedIOException if the directory for uploads cannot be made
+         * @throws java.io.UncheckedIOException if the upload directory cannot be created
          */
         public MicroRaftGroups build(OperationCodec operations) {
             ChunkReceiver uploads = new ChunkReceiver(uploadDirectory);

@@ -23,7 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a MicroRaft group: a Raft node and its transport. Any thread, except MicroRaft's and the transport's own.
+ * A member of a MicroRaft group, consisting of a Raft node and its transport. Thread-safe, but must not be called on
+ * MicroRaft or transport threads.
  *
  * <pre>{@code
  * MicroRaftMember member = MicroRaftMember.builder(cluster, local, initialMembers).build(stateMachine, operations);
@@ -31,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * member.node().replicate(operation);
  * }</pre>
  *
- * <p>The transport's peers follow the group's members. To add a member, start it with the group's initial members, and give its
- * endpoint, with URLs, to {@link RaftNode#changeMembership}. The node of a removed member terminates; its ID is not used again.
+ * <p>The transport's peers track the group membership. To add a member, start it with the group's initial members and
+ * pass its endpoint, including URLs, to {@link RaftNode#changeMembership}. A removed member's node terminates, and its
+ * ID must not be reused.
  */
 public final class MicroRaftMember implements AutoCloseable {
     private final JettyRaftTransport transport;
@@ -46,12 +48,12 @@ public final class MicroRaftMember implements AutoCloseable {
     }
 
     /**
-     * Begins to configure a member.
+     * Returns a builder for a member.
      *
-     * @param cluster also the ID of MicroRaft's group
-     * @param local this member
-     * @param initialMembers those with which the group was founded, all voting. The same for every member, also for one that joins
-     *     later and is not among them
+     * @param cluster the cluster ID, also used as MicroRaft's group ID
+     * @param local the local member
+     * @param initialMembers the founding voters of the group; must be the same on every member, including those that
+     *     join later
      * @throws IllegalArgumentException if an endpoint has no URL
      */
     public static Builder builder(ClusterId cluster, MemberEndpoint local, Collection<MemberEndpoint> initialMembers) {
@@ -70,22 +72,22 @@ public final class MicroRaftMember implements AutoCloseable {
         local.urls().stream().map(UrlHost::of).forEach(url -> options.listen(url.name(), url.port()));
     }
 
-    /** The Raft node, which replicates, queries and changes the members. */
+    /** Returns the Raft node, for replication, queries and membership changes. */
     public RaftNode node() {
         return node;
     }
 
-    /** The transport, for its status. */
+    /** Returns the transport, for reading its status. */
     public JettyRaftTransport transport() {
         return transport;
     }
 
     /**
-     * Starts the transport and the node, and waits for both, but not for a leader.
+     * Starts the transport and the node. Blocks until both have started, but does not wait for a leader.
      *
      * @throws java.io.UncheckedIOException if the address cannot be bound
-     * @throws java.util.concurrent.CompletionException if the node cannot start. The member is then closed
-     * @throws IllegalStateException if the member has been started or closed before
+     * @throws java.util.concurrent.CompletionException if the node fails to start, in which case the member is closed
+     * @throws IllegalStateException if the member was already started or closed
      */
     public void start() {
         transport.start();
@@ -98,17 +100,17 @@ public final class MicroRaftMember implements AutoCloseable {
         }
     }
 
-    /** Closes the transport, and waits until the node has terminated. The member stays in its group. */
+    /** Closes the transport and waits for the node to terminate. The group membership is unchanged. */
     @Override
     public void close() {
         transport.close();
         uploads.close();
-        // For a node that was never started, MicroRaft would start a thread that never ends.
+        // Terminating a node that was never started would leak a MicroRaft thread.
         if (node.getStatus() != RaftNodeStatus.INITIAL) {
             try {
                 node.terminate().join();
             } catch (RejectedExecutionException e) {
-                // A removed member terminates by itself, perhaps just now.
+                // A removed member terminates itself, which may race with this call.
                 if (node.getStatus() != RaftNodeStatus.TERMINATED) {
                     throw e;
                 }
@@ -121,7 +123,7 @@ public final class MicroRaftMember implements AutoCloseable {
         return "member " + node.getLocalEndpoint() + ", " + node.getStatus();
     }
 
-    /** The options of a member. Not thread-safe. */
+    /** A builder for {@link MicroRaftMember}. Not thread-safe. */
     public static final class Builder {
         private final ClusterId cluster;
         private final MemberEndpoint local;
@@ -140,15 +142,16 @@ public final class MicroRaftMember implements AutoCloseable {
             listen = options -> listenAtUrls(local, options);
         }
 
-        /** Listens at an address, such as {@code 0.0.0.0}. Default: at the host and port of each URL of this member. */
+        /** Sets the listen address, such as {@code 0.0.0.0}. Defaults to the host and port of each local URL. */
         public Builder listen(String host, int port) {
             listen = options -> options.listen(host, port);
             return this;
         }
 
         /**
-         * Sets options of the transport, such as TLS. The default of {@code remotes} differs from the transport's: while this member
-         * knows no leader, it accepts unknown members, because it may have missed their addition.
+         * Customizes the transport, for example to enable TLS. The default for {@code remotes} differs from the
+         * transport's: unknown members are accepted while no leader is known, because this member may have missed their
+         * addition.
          */
         public Builder transport(Consumer<JettyRaftTransport.Builder> options) {
             transportOptions = transportOptions.andThen(options);
@@ -156,8 +159,8 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Sets options of MicroRaft, such as its configuration and its store. The member itself sets the group, the endpoints, the
-         * restored state, the transport, the state machine, the model factory and the report listener.
+         * Customizes the MicroRaft node, for example its configuration and store. This builder sets the group ID,
+         * endpoints, restored state, transport, state machine, model factory and report listener itself.
          */
         public Builder raft(Consumer<RaftNodeBuilder> options) {
             raftOptions = raftOptions.andThen(options);
@@ -165,23 +168,23 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Keeps large snapshot chunks in a directory of this member's own while they arrive. Default: a temporary directory, which
-         * {@link MicroRaftMember#close} deletes.
+         * Sets the directory for large incoming snapshot chunks, which must not be shared with other members. Defaults
+         * to a temporary directory that {@link MicroRaftMember#close} deletes.
          */
         public Builder uploadDirectory(Path directory) {
             uploadDirectory = directory;
             return this;
         }
 
-        /** Gets MicroRaft's reports, on its thread. */
+        /** Sets the listener for MicroRaft's node reports. It is called on MicroRaft's thread. */
         public Builder reportListener(RaftNodeReportListener reports) {
             listener = reports;
             return this;
         }
 
         /**
-         * Continues with what a store has kept. The store must keep the URLs of the members: {@link RaftpbMapping} converts entries
-         * and members with them.
+         * Sets the state restored from a store. The store must preserve member URLs, as {@link RaftpbMapping} does for
+         * entries and member lists.
          */
         public Builder restoredState(RestoredRaftState state) {
             restored = state;
@@ -189,10 +192,10 @@ public final class MicroRaftMember implements AutoCloseable {
         }
 
         /**
-         * Makes the member. Nothing runs before {@link #start}.
+         * Builds the member without starting it.
          *
          * @throws IllegalArgumentException if an option is invalid
-         * @throws UncheckedIOException if the directory for uploads cannot be made
+         * @throws UncheckedIOException if the upload directory cannot be created
          */
         public MicroRaftMember build(StateMachine stateMachine, OperationCodec operations) {
             ChunkReceiver uploads = new ChunkReceiver(uploadDirectory);
@@ -246,7 +249,10 @@ public final class MicroRaftMember implements AutoCloseable {
         }
     }
 
-    /** Makes each target a peer first: a member asks others for the chunks of a snapshot before it has installed their addition. */
+    /**
+     * Adds each target as a peer before sending, because a member may request snapshot chunks from members whose
+     * addition it has not applied yet.
+     */
     private record Sender(Transport transport, Consumer<RaftEndpoint> addPeer) implements Transport {
         @Override
         public void send(RaftEndpoint target, RaftMessage message) {

@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends for MicroRaft: converts its messages into raftpb's, and sends them. For one Raft node, which calls it on its thread.
+ * A MicroRaft transport that sends messages in raftpb format. Serves one Raft node and is confined to that node's
+ * thread.
  *
- * <p>A message that cannot be converted or sent is dropped, and an error is logged. MicroRaft repeats messages that get
- * no response.
+ * <p>A message that cannot be converted or sent is logged and dropped. MicroRaft retries unacknowledged messages.
  */
 public final class MicroRaftTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(MicroRaftTransport.class);
@@ -32,14 +32,14 @@ public final class MicroRaftTransport implements Transport {
     private final Predicate<MemberId> isReachable;
     private final @Nullable ChunkUploads chunks;
 
-    /** The newest entry that this member has taken from a leader since it was started; 0 if none. */
+    /** Index of the last entry accepted from a leader since startup, or 0. */
     private long newestTaken;
 
     /**
-     * Sends through a transport in this process. Snapshot chunks of 512 KiB or more go as snapshots with data, so
-     * each member's transport needs a {@link ChunkReceiver} as {@code snapshots}.
+     * Creates an adapter for an in-process transport. Snapshot chunks of 512 KiB or more are sent as snapshot data, so
+     * each member's transport must have a {@link ChunkReceiver} set as {@code snapshots}.
      *
-     * @param transport whose peers are the other members. The caller starts and closes it
+     * @param transport a transport with the other members as peers; the caller starts and closes it
      */
     public MicroRaftTransport(RaftpbMapping mapping, RaftTransport transport) {
         this(
@@ -53,10 +53,10 @@ public final class MicroRaftTransport implements Transport {
     }
 
     /**
-     * Sends in any other way, such as through a sidecar. Each snapshot chunk is one message.
+     * Creates an adapter for a custom sender, such as a sidecar client. Each snapshot chunk is sent as one message.
      *
-     * @param send called on MicroRaft's thread. Must not block
-     * @param isReachable whether a member can be reached, as far as is known. Must not block
+     * @param send sends a message; called on MicroRaft's thread and must not block
+     * @param isReachable returns whether a member is believed to be reachable; must not block
      */
     public MicroRaftTransport(RaftpbMapping mapping, Consumer<Message> send, Predicate<MemberId> isReachable) {
         this(mapping, send, isReachable, null);
@@ -91,12 +91,12 @@ public final class MicroRaftTransport implements Transport {
             }
             send.accept(raftpb);
         } catch (IOException | RuntimeException failure) {
-            // By MicroRaft's contract, a transport does not throw.
+            // MicroRaft's contract forbids a transport to throw.
             LOG.error("cannot send {} to member {}", message, target, failure);
         }
     }
 
-    /** Whether an endpoint is a member that can be reached. */
+    /** Returns whether the endpoint is a reachable member. */
     @Override
     public boolean isReachable(RaftEndpoint endpoint) {
         return endpoint instanceof MemberEndpoint member && isReachable.test(member.id());

@@ -4,42 +4,42 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 
 /**
- * Converts the operations of a state machine, and the chunks of its snapshots, into bytes and back. It is never called
- * for changes of the group's members. Called by several threads at the same time.
+ * Serializes a state machine's operations and snapshot chunks. Never called for membership changes. Implementations
+ * must be thread-safe.
  */
 public interface OperationCodec {
 
-    /** For a state machine whose operations and chunks are strings. */
+    /** Returns a codec for state machines whose operations and chunks are strings. */
     static OperationCodec strings() {
         return new StringOperations();
     }
 
     /**
-     * Converts an operation into the data of an entry. The data may be empty, as in etcd's empty entry.
+     * Serializes an operation as entry data. The result may be empty, as in etcd's no-op entry.
      *
-     * @throws IllegalArgumentException if it is not an operation of this state machine
+     * @throws IllegalArgumentException if the operation is unsupported
      */
     ByteString write(Object operation);
 
     /**
-     * The inverse of {@link #write}.
+     * Deserializes an operation produced by {@link #write}.
      *
-     * @throws IOException if the bytes are not an operation
+     * @throws IOException if the bytes are not a valid operation
      */
     Object read(ByteString operation) throws IOException;
 
     /**
-     * Converts a chunk into the data of a snapshot. The chunk is sent in one message, so it must be smaller than the
-     * transport's largest message, {@link dev.rafthttp.HeapLimits#messageBytes}.
+     * Serializes a chunk as snapshot data. The chunk is sent in one message, so it must be smaller than the transport's
+     * message size limit, {@link dev.rafthttp.HeapLimits#messageBytes}.
      *
-     * @throws IllegalArgumentException if it is not a chunk of this state machine
+     * @throws IllegalArgumentException if the chunk is unsupported
      */
     ByteString writeChunk(Object chunk);
 
     /**
-     * The inverse of {@link #writeChunk}.
+     * Deserializes a chunk produced by {@link #writeChunk}.
      *
-     * @throws IOException if the bytes are not a chunk
+     * @throws IOException if the bytes are not a valid chunk
      */
     Object readChunk(ByteString chunk) throws IOException;
 }

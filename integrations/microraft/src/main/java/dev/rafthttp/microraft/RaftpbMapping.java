@@ -13,32 +13,31 @@ import io.microraft.model.message.RaftMessage;
 import java.io.IOException;
 
 /**
- * Converts MicroRaft's messages and log entries into raftpb's and back, without loss. Everything that etcd's Raft also
- * has, such as term, from and to, is in raftpb's fields:
+ * Converts losslessly between MicroRaft and raftpb messages and log entries. Values that also exist in etcd's Raft,
+ * such as term, from and to, use the corresponding raftpb fields:
  *
  * <table>
- * <caption>the mapping</caption>
+ * <caption>Message mapping</caption>
  * <tr><th>MicroRaft</th><th>raftpb</th></tr>
- * <tr><td>AppendEntriesRequest</td><td>MsgApp: index and logTerm of the previous entry, entries, commit. Without
- * entries it becomes MsgHeartbeat, which is urgent. It may overtake a MsgApp: MicroRaft responds according to the state of the
- * log, not by the order of requests</td></tr>
- * <tr><td>AppendEntriesSuccessResponse</td><td>MsgAppResp: index of the last entry that was taken</td></tr>
- * <tr><td>AppendEntriesFailureResponse</td><td>MsgAppResp: reject; rejectHint is the next expected index.
- * {@link MicroRaftTransport} adds the index of the newest entry that the member has taken</td></tr>
+ * <tr><td>AppendEntriesRequest</td><td>MsgApp: index and logTerm of the previous entry, entries, commit. A request
+ * without entries becomes an urgent MsgHeartbeat. It may safely overtake a MsgApp, because MicroRaft's response depends
+ * only on the log state</td></tr>
+ * <tr><td>AppendEntriesSuccessResponse</td><td>MsgAppResp: index of the last accepted entry</td></tr>
+ * <tr><td>AppendEntriesFailureResponse</td><td>MsgAppResp: reject; rejectHint is the next expected index. {@link
+ * MicroRaftTransport} adds the index of the last accepted entry</td></tr>
  * <tr><td>VoteRequest</td><td>MsgVote: index, logTerm; context "CampaignTransfer" if it is not sticky</td></tr>
  * <tr><td>VoteResponse</td><td>MsgVoteResp: reject</td></tr>
  * <tr><td>PreVoteRequest, PreVoteResponse</td><td>MsgPreVote, MsgPreVoteResp: as for votes</td></tr>
  * <tr><td>TriggerLeaderElectionRequest</td><td>MsgTimeoutNow: index, logTerm</td></tr>
- * <tr><td>InstallSnapshotRequest</td><td>MsgSnap: the chunk in the snapshot's data; index, term and members in its
- * metadata. It is posted, so that no append or heartbeat waits behind a chunk</td></tr>
- * <tr><td>InstallSnapshotResponse</td><td>MsgAppResp: index of the snapshot; its context asks for a chunk</td></tr>
- * <tr><td>LogEntry</td><td>EntryNormal: the operation in its data. EntryConfChange if it changes the group's
- * members</td></tr>
+ * <tr><td>InstallSnapshotRequest</td><td>MsgSnap: the chunk in the snapshot data; index, term and members in the
+ * metadata. Sent by POST, so that chunks do not delay appends or heartbeats</td></tr>
+ * <tr><td>InstallSnapshotResponse</td><td>MsgAppResp: the snapshot index; the context requests a chunk</td></tr>
+ * <tr><td>LogEntry</td><td>EntryNormal with the operation as data, or EntryConfChange for a membership change</td></tr>
  * </table>
  *
- * <p>Everything that only MicroRaft has, such as sequence numbers, is in the message's context, as a
- * {@link MessageContext}. All endpoints must be {@link MemberEndpoint}s. Their URLs are sent with each
- * change of the members and with each snapshot. Immutable.
+ * <p>MicroRaft-specific values, such as sequence numbers, are encoded in the message context as a {@link
+ * MessageContext}. All endpoints must be {@link MemberEndpoint}s. Their URLs are included in each membership change and
+ * snapshot. Immutable.
  */
 public final class RaftpbMapping {
     private final RaftModelFactory models;
@@ -47,11 +46,12 @@ public final class RaftpbMapping {
     private final FromRaftpb fromRaftpb;
 
     /**
-     * Converts the messages of one group.
+     * Creates a mapping for one group.
      *
-     * @param groupId the group's ID. It is not in the messages: the cluster ID or an envelope tells the group
-     * @param models creates MicroRaft's messages and entries
-     * @param operations converts the content of entries and chunks
+     * @param groupId the group ID, which is not encoded in messages because the cluster ID or envelope identifies the
+     *     group
+     * @param models the factory for MicroRaft messages and entries
+     * @param operations the codec for entry and chunk payloads
      */
     public RaftpbMapping(Object groupId, RaftModelFactory models, OperationCodec operations) {
         this.models = models;
@@ -61,20 +61,19 @@ public final class RaftpbMapping {
     }
 
     /**
-     * Converts a message that is to be sent.
+     * Converts an outbound message to raftpb.
      *
-     * @throws IllegalArgumentException if the message is for another group or of an unknown class, if an endpoint is
-     *     not a {@link MemberEndpoint}, or if {@link OperationCodec} does not know an operation
+     * @throws IllegalArgumentException if the message belongs to another group or has an unknown class, an endpoint is
+     *     not a {@link MemberEndpoint}, or the {@link OperationCodec} does not support an operation
      */
     public Message write(RaftEndpoint to, RaftMessage message) {
         return toRaftpb.write(to, message);
     }
 
     /**
-     * The inverse of {@link #write(RaftEndpoint, RaftMessage)}.
+     * Converts a received raftpb message to a MicroRaft message.
      *
-     * @throws IllegalArgumentException if MicroRaft has no message for that type, or if a term has more than
-     *     MicroRaft's 31 bits
+     * @throws IllegalArgumentException if the type has no MicroRaft equivalent, or a term exceeds 31 bits
      * @throws IOException if the context, an entry or a snapshot is corrupt
      */
     public RaftMessage read(Message message) throws IOException {
@@ -82,25 +81,25 @@ public final class RaftpbMapping {
     }
 
     /**
-     * Converts an entry as for a message. A store can keep entries in this form.
+     * Converts a log entry to raftpb. Stores can use this format as well.
      *
-     * @throws IllegalArgumentException if {@link OperationCodec} does not know the operation
+     * @throws IllegalArgumentException if the {@link OperationCodec} does not support the operation
      */
     public Entry write(LogEntry entry) {
         return entries.write(entry);
     }
 
     /**
-     * The inverse of {@link #write(LogEntry)}.
+     * Converts a raftpb entry to a MicroRaft log entry.
      *
-     * @throws IllegalArgumentException if MicroRaft has no such type of entry, or if the term is out of range
-     * @throws IOException if its data is corrupt
+     * @throws IllegalArgumentException if the entry type is unsupported or the term is out of range
+     * @throws IOException if the entry data is corrupt
      */
     public LogEntry read(Entry entry) throws IOException {
         return entries.read(entry);
     }
 
-    /** Converts members, with their URLs, for a store: the initial members, and those of a snapshot. */
+    /** Serializes a member list, including URLs. Stores can use this for the initial members and for snapshots. */
     public ByteString writeMembers(RaftGroupMembersView members) {
         return GroupMembers.newBuilder()
                 .setLogIndex(members.getLogIndex())
@@ -112,7 +111,7 @@ public final class RaftpbMapping {
     }
 
     /**
-     * The inverse of {@link #writeMembers}.
+     * Deserializes a member list produced by {@link #writeMembers}.
      *
      * @throws IOException if the bytes are corrupt
      */

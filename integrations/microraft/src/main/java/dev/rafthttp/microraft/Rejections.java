@@ -9,20 +9,20 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets a leader know at once where a follower's log ends. Thread-safe.
+ * Speeds up log backtracking after a follower rejects an append. Thread-safe.
  *
- * <p>A new leader begins at the end of its own log. A follower that lacks entries rejects the request, and MicroRaft 0.7 then
- * goes back by one entry ({@code AppendEntriesFailureResponseHandler}). For thousands of entries this took a minute, in which
- * nothing could be committed without that follower. {@link MicroRaftTransport} therefore names the newest entry that the
- * follower has taken. Here MicroRaft gets the responses to all the requests that it need not send any more.
+ * <p>A new leader probes from the end of its log, and MicroRaft 0.7 steps back only one entry per rejection ({@code
+ * AppendEntriesFailureResponseHandler}). For thousands of entries, this can block commits for a minute. {@link
+ * MicroRaftTransport} therefore includes the follower's last accepted index in each rejection, and this class
+ * synthesizes the intermediate rejections locally.
  */
 final class Rejections {
-    /** A follower that lacks more entries than this is asked again. */
+    /** Maximum number of entries to skip per rejection. */
     static final int MOST = 10_000;
 
     private final RaftpbMapping mapping;
 
-    /** By follower, because a second response to the same request would meet a leader that has gone on. */
+    /** The last rejection per follower. Duplicates are not expanded, because the leader has already backtracked. */
     private final Map<Long, Rejected> latest = new ConcurrentHashMap<>();
 
     private record Rejected(long term, long nextIndex) {}
@@ -32,7 +32,7 @@ final class Rejections {
     }
 
     /**
-     * Gives a rejection to the leader.
+     * Delivers a rejection to the leader.
      *
      * @throws IOException if the message is corrupt
      */
@@ -43,7 +43,7 @@ final class Rejections {
         if (newestTaken > 0
                 && leads(leader, rejection.getTerm())
                 && !rejected.equals(latest.put(rejection.getFrom(), rejected))) {
-            // Only the last response has the number of the request, without which MicroRaft sends no other one.
+            // Only the last response carries the sequence number, which triggers MicroRaft's next request.
             Message.Builder unsent = rejection.toBuilder().setContext(ByteString.EMPTY);
             long end = Math.max(newestTaken + 2, nextIndex - MOST);
             for (; nextIndex > end; nextIndex--) {
@@ -54,7 +54,7 @@ final class Rejections {
                 mapping.read(rejection.toBuilder().setRejectHint(nextIndex).build()));
     }
 
-    /** A node that has lost the lead would log a warning for each response. */
+    /** Returns whether the node leads the term. A former leader would log a warning for each synthesized response. */
     private static boolean leads(RaftNode node, long term) {
         RaftTerm current = node.getTerm();
         return current.getTerm() == term && node.getLocalEndpoint().equals(current.getLeaderEndpoint());

@@ -2,7 +2,7 @@ package dev.rafthttp.microraft;
 
 import com.google.protobuf.ByteString;
 
-/** Converts operations and chunks that are strings, as UTF-8. Immutable. */
+/** Encodes string operations and chunks as UTF-8. Immutable. */
 final class StringOperations implements OperationCodec {
 
     @Override

@@ -29,7 +29,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Converts MicroRaft's messages into raftpb's, as described in {@link RaftpbMapping}. Immutable. */
+/** Converts MicroRaft messages to raftpb messages, as described in {@link RaftpbMapping}. Immutable. */
 final class ToRaftpb {
     /**
      * MicroRaft limits a batch only by count, so 1,000 large entries would exceed every queue and message limit. A prefix
@@ -37,8 +37,7 @@ final class ToRaftpb {
      */
     private static final int MAX_APPEND_BYTES = 2 << 20;
 
-    // WIRE: with this context, etcd marks a MsgVote of a leadership transfer. Members respond to it even while there is
-    // a
+    // WIRE: etcd's MsgVote context for a leadership transfer. Members respond to such votes even while they have a
     // leader.
     static final ByteString CAMPAIGN_TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 

@@ -1,12 +1,12 @@
 /**
- * Runs MicroRaft on this transport. MicroRaft's messages are sent as raftpb's.
+ * Runs MicroRaft on this transport by mapping its messages to raftpb.
  *
- * <p>{@link dev.rafthttp.microraft.MicroRaftMember} is a Raft node with its transport, whose peers follow the group's members.
- * {@link dev.rafthttp.microraft.MicroRaftGroups} has the nodes of many groups on one transport.
+ * <p>{@link dev.rafthttp.microraft.MicroRaftMember} combines a Raft node with a transport whose peers track the group
+ * membership. {@link dev.rafthttp.microraft.MicroRaftGroups} hosts many groups on one transport.
  *
- * <p>A node that sends in another way, such as through a sidecar, uses the parts and sets the peers itself: it has one {@link
- * dev.rafthttp.microraft.RaftpbMapping}, receives with a {@link dev.rafthttp.microraft.MicroRaftCallback}, and gives MicroRaft a
- * {@link dev.rafthttp.microraft.MicroRaftTransport}.
+ * <p>To use another sender, such as a sidecar, manage the peers yourself and combine a {@link
+ * dev.rafthttp.microraft.RaftpbMapping}, a {@link dev.rafthttp.microraft.MicroRaftCallback} for receiving, and a {@link
+ * dev.rafthttp.microraft.MicroRaftTransport} for sending.
  */
 @NullMarked
 package dev.rafthttp.microraft;

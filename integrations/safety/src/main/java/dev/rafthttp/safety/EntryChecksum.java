@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Checksums of entries: of type and data. CRC32C, because processors compute it faster than memory is read. If different
- * entries have the same checksum, which happens once in four billion times, a violation is overlooked.
+ * Computes checksums over the type and data of log entries. Uses CRC32C because it is hardware-accelerated. A collision
+ * (probability 2^-32) can only hide a violation.
  */
 final class EntryChecksum extends ByteOutput {
-    /** In the place of a checksum that is not known. */
+    /** Sentinel for an unknown checksum. */
     static final int UNKNOWN = 0;
 
     private static final int[] NONE = {};

@@ -4,14 +4,14 @@ import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 
-/** Checks the messages of one Raft group against what its earlier ones have shown. Guarded by the {@link SafetyChecker}. */
+/** Checks each message of a Raft group against the group's history. Guarded by the {@link SafetyChecker} lock. */
 final class GroupChecker {
-    /** How much is remembered of a group. The log is kept in segments, each of so many entries. */
+    /** The history limits of a group: the number of entries, entries per segment, and terms. */
     record Memory(int entries, int segment, int terms) {
-        /** For one of thousands: about 10 KB when the log is full. */
+        /** Limits for multi-group clusters: about 10 KB per group when the log is full. */
         static final Memory SMALL = new Memory(256, 32, 8);
 
-        /** For the only group of a cluster. */
+        /** Returns the limits for a single-group cluster. */
         static Memory large(int entries) {
             return new Memory(entries, 4096, Terms.MAX);
         }
@@ -27,7 +27,7 @@ final class GroupChecker {
         log = new SharedLog(violations, memory.entries, memory.segment);
     }
 
-    /** @param checksums those of the entries of a MsgApp */
+    /** @param checksums the entry checksums if the message is a MsgApp */
     void check(Message message, int[] checksums, Seen seen) {
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> {
@@ -44,7 +44,7 @@ final class GroupChecker {
             }
             case MsgSnap -> snapshot(message.getSnapshot().getMetadata(), seen);
             default -> {
-                // The others state nothing that a message from another time could contradict.
+                // Other message types assert nothing that another message could contradict.
             }
         }
     }
@@ -62,7 +62,7 @@ final class GroupChecker {
         terms.of(seen.term()).votesFor(seen.from(), seen.from(), seen, violations);
     }
 
-    /** A member has an entry of a term that it has not reached yet. So it was in that term, and forgot it. */
+    /** Reports a member whose log has an entry from a future term, which means that its term regressed. */
     private void isAhead(long index, long logTerm, Seen seen) {
         violations.add(
                 SafetyProperty.CURRENT_TERM,
@@ -92,16 +92,16 @@ final class GroupChecker {
     }
 
     /**
-     * A leader names the entry before those that it sends, except in etcd's heartbeats.
+     * Records the entry that precedes an append. etcd's heartbeats do not identify one.
      *
-     * @return its term: 0 before the first entry
+     * @return the term of that entry, or 0 at the start of the log
      */
     private long showPrevious(Message message, Seen seen, Term leader) {
         long index = message.getIndex();
         if (index <= 0) {
             return 0;
         }
-        // etcd says 0 of an entry that it has compacted.
+        // etcd sends term 0 for a compacted entry.
         if (message.getLogTerm() <= 0) {
             return SharedLog.UNKNOWN;
         }
@@ -110,7 +110,10 @@ final class GroupChecker {
         return message.getLogTerm();
     }
 
-    /** Not only leaders send snapshots: followers of MicroRaft do so too. A snapshot has only committed entries. */
+    /**
+     * Records a snapshot's last entry as committed. The sender need not be the leader: MicroRaft followers also send
+     * snapshots.
+     */
     private void snapshot(SnapshotMetadata metadata, Seen seen) {
         if (metadata.getIndex() > 0 && metadata.getTerm() > 0) {
             Term term = terms.of(seen.term());

@@ -5,11 +5,11 @@ import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;
 
 /**
- * A message that is part of the proof of a violation.
+ * A message that serves as evidence of a violation.
  *
- * @param time when it was seen
+ * @param time when the message was observed
  * @param term the message's term
- * @param says what the message says about its sender, such as "entry 7 has term 3"
+ * @param says the fact that the message asserts about its sender, such as "entry 7 has term 3"
  */
 public record Observation(Instant time, MemberId from, MemberId to, MessageType type, long term, String says) {
     @Override

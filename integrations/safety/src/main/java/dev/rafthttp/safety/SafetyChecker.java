@@ -11,37 +11,36 @@ import java.util.function.Consumer;
 /**
  * Checks Raft's safety properties in the messages that members send.
  *
- * <p>A message states facts about its sender that stay true, such as "I led term 7". A violation is a contradiction
- * between such facts. No rule depends on the time or order of messages, or on the absence of one, so loss, delay,
- * duplication and reordering cannot cause a false alarm. Facts that are forgotten, because memory is bounded, only let
- * a violation pass.
+ * <p>Each message asserts permanent facts about its sender, such as "leader of term 7". A violation is a contradiction
+ * between two such facts. No rule depends on the timing, order or absence of messages, so loss, delay, duplication and
+ * reordering cannot cause false positives. Memory is bounded, and evicting facts can only cause false negatives.
  *
- * <p>Show it messages as members sent them, before anything alters them. Any thread. Guarded by its own lock.
+ * <p>Pass messages exactly as they were sent, before any modification. Thread-safe.
  */
 public final class SafetyChecker {
-    /** How many of the newest entries are compared, if nothing else is said. They take 16 MB. */
+    /** The default number of recent entries to compare, which requires 16 MB. */
     public static final int DEFAULT_ENTRIES = 1_000_000;
 
-    /** A further group takes the place of the one that has been silent longest. */
+    /** Beyond this limit, the least recently active group is evicted. */
     static final int MAX_GROUPS = 16_384;
 
     private final int entries;
     private final Consumer<SafetyViolation> listener;
 
-    // All of the following is guarded by this.
+    // The remaining fields are guarded by this.
     private Violations violations = new Violations();
     private GroupChecker single;
 
-    /** The group that has been silent longest is the first. */
+    /** In access order, least recently active first. */
     private final Map<Long, GroupChecker> groups = new LinkedHashMap<>(16, 0.75f, true);
 
     private long messages;
 
     /**
-     * Creates a checker that knows nothing yet.
+     * Creates a checker with an empty history.
      *
-     * @param entries how many of the newest log entries to compare, at least
-     * @param listener is told of each violation, on the thread that showed the message, without a lock
+     * @param entries the minimum number of recent log entries to compare
+     * @param listener called for each violation, on the thread that passed the message and without holding the lock
      */
     public SafetyChecker(int entries, Consumer<SafetyViolation> listener) {
         if (entries <= 0) {
@@ -53,29 +52,29 @@ public final class SafetyChecker {
     }
 
     /**
-     * Checks a message of no group.
+     * Checks an ungrouped message.
      *
-     * @param timeMillis when it was seen, in milliseconds since 1970; only used in reports
+     * @param timeMillis the observation time in epoch milliseconds, used only in reports
      */
     public void saw(Message message, long timeMillis) {
         saw(Envelope.NO_GROUP, message, timeMillis);
     }
 
     /**
-     * Checks a message of one of many groups. Groups are checked apart from each other, and what is said of members here is then
-     * said of replicas. Of each group the newest 256 entries and 8 terms are remembered, of at most 16,384 groups.
+     * Checks a message of a Raft group. Groups are checked independently, and the IDs in their messages identify
+     * replicas. The checker retains the last 256 entries and 8 terms per group, for up to 16,384 groups.
      *
-     * @param group unsigned, or {@link Envelope#NO_GROUP}
-     * @param timeMillis as in {@link #saw(Message, long)}
+     * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
+     * @param timeMillis the observation time in epoch milliseconds, used only in reports
      */
     public void saw(long group, Message message, long timeMillis) {
-        // Without the lock, because this is most of the work.
+        // Checksums dominate the cost, so compute them outside the lock.
         int[] checksums =
                 EntryChecksum.of(message.getType() == MessageType.MsgApp ? message.getEntriesList() : List.of());
         List<SafetyViolation> fresh;
         synchronized (this) {
             messages++;
-            // Messages that have no term are passed on for other members, or say nothing.
+            // Messages without a term are forwarded for other members or assert nothing.
             if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
                 violations.enterGroup(group);
                 of(group).check(message, checksums, Seen.of(message, timeMillis));
@@ -100,14 +99,14 @@ public final class SafetyChecker {
         return checker;
     }
 
-    /** What was found so far. */
+    /** Returns the violations found so far. */
     public synchronized SafetyReport report() {
         return violations.report(messages);
     }
 
     /**
-     * Forgets everything. Needed when members begin anew under the same IDs, as after a restored backup: they then contradict
-     * what they said before.
+     * Clears all history and violations. Call this when members restart from an earlier state with the same IDs, such
+     * as after a restore from backup, because they would contradict their earlier messages.
      */
     public synchronized void forget() {
         violations = new Violations();

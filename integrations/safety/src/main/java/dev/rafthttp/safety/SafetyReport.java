@@ -3,10 +3,10 @@ package dev.rafthttp.safety;
 import java.util.List;
 
 /**
- * What a checker has found so far.
+ * The results of a {@link SafetyChecker}.
  *
- * @param messages how many messages it has seen
- * @param count how many violations it has found. Messages that repeat a violation count once
- * @param violations the first violations, in the order in which they were found
+ * @param messages the number of messages checked
+ * @param count the number of distinct violations
+ * @param violations the earliest violations, in detection order
  */
 public record SafetyReport(long messages, long count, List<SafetyViolation> violations) {}

@@ -1,12 +1,12 @@
 package dev.rafthttp.safety;
 
 /**
- * Two messages that cannot both be sent by members that follow Raft.
+ * A pair of messages that correct Raft members could not both have sent.
  *
- * @param property what is violated
- * @param group unsigned, or {@link dev.rafthttp.Envelope#NO_GROUP}. In a group, all IDs are those of replicas
- * @param description what happened, as a sentence without a full stop
- * @param first the message that was seen first
+ * @param property the violated property
+ * @param group the unsigned group ID, or {@link dev.rafthttp.Envelope#NO_GROUP}; within a group, IDs identify replicas
+ * @param description a one-sentence description without a trailing period
+ * @param first the message that was observed first
  * @param second the message that contradicts it
  */
 public record SafetyViolation(

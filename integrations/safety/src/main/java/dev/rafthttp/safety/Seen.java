@@ -5,7 +5,7 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.time.Instant;
 
-/** The part of a message that is kept: which message it was, and when it was seen. */
+/** The retained header fields and timestamp of an observed message. */
 record Seen(long timeMillis, MessageType type, long from, long to, long term) {
     static Seen of(Message message, long timeMillis) {
         return new Seen(timeMillis, message.getType(), message.getFrom(), message.getTo(), message.getTerm());

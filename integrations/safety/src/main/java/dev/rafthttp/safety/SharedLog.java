@@ -6,28 +6,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What leaders have shown of their logs. For each index the entry of the newest leader is kept, or the committed entry if
- * one is known. Guarded by the checker.
+ * The log as reconstructed from leader messages. Each index holds the committed entry if known, and otherwise the most
+ * recent leader's entry. Guarded by the checker's lock.
  *
- * <p>Memory grows with the log up to a limit: 16 bytes per entry. The entries are in segments, and an old
- * segment becomes the new one.
+ * <p>Entries use 16 bytes each and are stored in a bounded ring of lazily allocated segments.
  */
 final class SharedLog {
 
-    /** In the place of a term that is not known. */
+    /** Sentinel for an unknown term. */
     static final long UNKNOWN = -1;
 
-    /** More than any Raft group has members. */
+    /** Above any realistic Raft group size. */
     private static final int MAX_RECEIVERS = 64;
 
-    /** An entry in the log of a leader, as a message shows it. */
+    /** A leader's log entry, as observed in a message. */
     record Shown(Term leader, Seen seen, long index, long term, int checksum, long previousTerm) {}
 
     /**
-     * What an entry usually has in common with the one before it.
+     * Entry metadata that consecutive entries usually share.
      *
-     * @param leader the newest that has shown it, or the one in whose term it was known to be committed first
-     * @param seen the first message of its kind that showed an entry of this origin; each entry has its own time
+     * @param leader the most recent leader that sent the entry, or the one under which it was first known to be
+     *     committed
+     * @param seen the first message with an entry of this origin; timestamps are stored per entry
      */
     record Origin(Term leader, long term, long previousTerm, Seen seen) {
         boolean isOf(Shown entry, long itsPreviousTerm) {
@@ -43,16 +43,16 @@ final class SharedLog {
         }
     }
 
-    /** The entries of consecutive indexes. */
+    /** A fixed-size range of consecutive entries. */
     private static final class Segment {
         private long number;
 
-        /** Null for an entry that is not known. */
+        /** Elements are null for unknown entries. */
         private final @Nullable Origin[] origins;
 
         private final int[] checksums;
 
-        /** When the message was seen that showed it. */
+        /** The observation time of each entry. */
         private final long[] timesMillis;
 
         Segment(long number, int size) {
@@ -72,20 +72,20 @@ final class SharedLog {
     private final int segmentSize;
     private final @Nullable Segment[] ring;
 
-    /** By receiver, the origin of the last entry that was new. Sharing it keeps an entry at 16 bytes. */
+    /** The most recent origin per receiver. Sharing origins keeps each entry at 16 bytes. */
     private final Map<Long, Origin> recentOrigins = new HashMap<>();
 
-    /** Nearly all entries are in the segment of the entry before. To find another one takes a division. */
+    /** Caches the last segment used, which almost always contains the next entry. */
     private @Nullable Segment latest;
 
-    /** @param entries how many of the newest entries to keep at least */
+    /** @param entries the minimum number of recent entries to retain */
     SharedLog(Violations violations, int entries, int segmentSize) {
         this.violations = violations;
         this.segmentSize = segmentSize;
         ring = new @Nullable Segment[(entries + segmentSize - 1) / segmentSize + 1];
     }
 
-    /** A leader has shown an entry of its log. */
+    /** Records an entry from a leader's log and checks it against the known entry at that index. */
     void shows(Shown entry) {
         Segment segment = segment(entry.index());
         if (segment == null) {
@@ -120,7 +120,7 @@ final class SharedLog {
         return origin;
     }
 
-    /** The segment of an index, or null if it is older than what is kept. */
+    /** Returns the segment for an index, or null if the index has been evicted. */
     private @Nullable Segment segment(long index) {
         long number = index / segmentSize;
         Segment known = latest;
@@ -142,7 +142,7 @@ final class SharedLog {
         return segment;
     }
 
-    /** Two leaders, or one leader twice, have an entry with the same index and term. */
+    /** Checks an entry with the same index and term as the known entry. */
     private void same(Segment segment, int at, Origin known, Shown entry) {
         int checksum = segment.checksums[at];
         if (checksum == EntryChecksum.UNKNOWN) {
@@ -178,7 +178,7 @@ final class SharedLog {
         }
     }
 
-    /** A leader has an entry of another term than the one that is kept. */
+    /** Checks an entry whose term differs from that of the known entry. */
     private void different(Segment segment, int at, Origin known, Shown entry) {
         long knownMillis = segment.timesMillis[at];
         long leaderTerm = entry.leader().number();

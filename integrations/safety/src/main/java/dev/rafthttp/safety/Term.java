@@ -4,9 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of one term: who led it, who voted for whom, and what its leader had committed. Guarded by the checker. */
+/** The observed leader, votes and commit index of one term. Guarded by the checker's lock. */
 final class Term {
-    /** Enough for a cluster of any size that Raft is used with. */
+    /** Above any realistic Raft cluster size. */
     private static final int MAX_VOTERS = 64;
 
     private record Vote(long candidate, Seen seen) {}
@@ -25,12 +25,12 @@ final class Term {
         return number;
     }
 
-    /** A member has sent what only a leader sends. */
+    /** Records the sender of a leader-only message as the term's leader. */
     void isLedBy(Seen seen, Violations violations) {
         Seen known = leader;
         if (known == null) {
             leader = seen;
-            // A leader has voted for itself. If it has not, that is its error in this term.
+            // A leader must have voted for itself, so any other vote from it in this term is a violation.
             votesFor(seen.from(), seen.from(), seen, violations);
         } else if (known.from() != seen.from()) {
             violations.add(
@@ -44,7 +44,7 @@ final class Term {
         }
     }
 
-    /** A member has voted. A candidate votes for itself. */
+    /** Records a vote, including a candidate's implicit vote for itself. */
     void votesFor(long candidate, long voter, Seen seen, Violations violations) {
         Vote known = votes.get(voter);
         if (known == null) {
@@ -67,12 +67,12 @@ final class Term {
         return "a vote for " + (voter == candidate ? "itself" : Long.toHexString(candidate));
     }
 
-    /** Entries up to this index are known to be committed in this term. */
+    /** Returns the highest index known to be committed in this term. */
     long commit() {
         return commit;
     }
 
-    /** Entries up to this index are committed, of those that the leader has shown and will show. */
+    /** Marks the leader's entries up to {@code index} as committed, including those not observed yet. */
     void commits(long index) {
         commit = Math.max(commit, index);
     }

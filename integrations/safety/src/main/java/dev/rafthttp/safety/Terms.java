@@ -3,15 +3,15 @@ package dev.rafthttp.safety;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The newest terms. Guarded by the checker. */
+/** A bounded map of the most recent terms. Guarded by the checker's lock. */
 final class Terms {
-    /** Hours of elections that nobody wins, or years of a healthy cluster. */
+    /** Enough for hours of failed elections, or years in a healthy cluster. */
     static final int MAX = 1024;
 
     private final int max;
     private final TreeMap<Long, Term> terms = new TreeMap<>();
 
-    /** Nearly all messages are of the same term. */
+    /** Caches the last term used, which almost always matches the next message. */
     private @Nullable Term latest;
 
     Terms(int max) {

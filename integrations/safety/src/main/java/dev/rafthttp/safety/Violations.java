@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The violations that were found. After a violation many messages repeat it: a second leader sends heartbeats for as long
- * as it lives. Each combination of group, property, term and member therefore counts once. Guarded by the checker.
+ * Collects and deduplicates violations. Many messages can repeat one violation, such as the heartbeats of a second
+ * leader, so each combination of group, property, term and member counts once. Guarded by the checker's lock.
  */
 final class Violations {
-    /** The first violations explain the later ones. */
+    /** Only the earliest violations are retained, because they usually cause the later ones. */
     static final int MAX_KEPT = 100;
 
-    /** Beyond this number, repetitions are counted again. */
+    /** Bounds the deduplication set. Beyond this size, duplicates may be counted again. */
     private static final int MAX_SUBJECTS = 10_000;
 
     private record Subject(long group, SafetyProperty property, long term, long member) {}
@@ -25,15 +25,15 @@ final class Violations {
     private long count;
     private long group;
 
-    /** The violations that are added from now on are in this group. */
+    /** Sets the group for subsequently added violations. */
     void enterGroup(long id) {
         group = id;
     }
 
     /**
-     * Adds a violation.
+     * Adds a violation unless it is a duplicate.
      *
-     * @param member whose violation it is
+     * @param member the offending member
      */
     void add(
             SafetyProperty property,
@@ -66,7 +66,7 @@ final class Violations {
         fresh = more;
     }
 
-    /** The violations since the last call. */
+    /** Returns the violations added since the last call. */
     List<SafetyViolation> takeFresh() {
         List<SafetyViolation> taken = fresh;
         fresh = List.of();

@@ -11,37 +11,45 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * zstd (RFC 8878) at level 3, with a window of 1 MiB, by zstd-jni. Any thread; several transports may share one.
+ * Zstandard (RFC 8878) compression at level 3 with a 1 MiB window, backed by zstd-jni. Thread-safe; transports may
+ * share an instance.
  *
  * <pre>{@code
  * JettyRaftTransport.builder(member, cluster).compression(new ZstdCompression())
  * }</pre>
  *
- * <p>A stream takes up to 2.2 MiB outside of the heap at its writer, and 1.5 MiB at its reader.
+ * <p>Each stream uses up to 2.2 MiB of native memory on the sender and 1.5 MiB on the receiver.
  */
 public final class ZstdCompression implements Compression {
-    /** On Kubernetes' traffic, level 1 saves a tenth less, and is a third faster. */
+    /** On Kubernetes traffic, level 1 is a third faster but saves 10% less. */
     private static final int LEVEL = 3;
 
-    /** WIRE: the largest that a reader accepts. Eight times as much would save a quarter more, for six times the memory. */
+    /**
+     * WIRE: the largest window that a receiver accepts. An 8 MiB window would save 25% more but use six times the
+     * memory.
+     */
     private static final int WINDOW_LOG = 20;
 
-    /** Half of the level's own tables, which costs 0.5 % more bytes. So both ends of a stream stay within 4 MiB, with their buffers. */
+    /**
+     * Half the default table sizes for this level. This costs 0.5% in output size and keeps both ends of a stream,
+     * including buffers, within 4 MiB.
+     */
     private static final int HASH_LOG = 16;
 
     private static final int CHAIN_LOG = 15;
 
-    // Measured with zstd 1.5.7: 2,168 and 1,505 KiB are allocated, of which 1,740 and 1,489 KiB become resident.
+    // Measured with zstd 1.5.7: 2,168 and 1,505 KiB allocated, of which 1,740 and 1,489 KiB become resident.
     private static final long COMPRESSOR_BYTES = 2176 << 10;
     private static final long DECOMPRESSOR_BYTES = 1512 << 10;
 
     private final AtomicLong nativeBytes = new AtomicLong();
 
     /**
-     * Loads the native library. zstd-jni unpacks it into {@code java.io.tmpdir}, or into the directory that the system property
-     * {@code ZstdTempFolder} names.
+     * Loads the native library, which zstd-jni extracts to {@code java.io.tmpdir} or to the directory in the {@code
+     * ZstdTempFolder} system property.
      *
-     * @throws IllegalStateException if there is none for this platform, or that directory cannot be written or executed from
+     * @throws IllegalStateException if the platform is unsupported, or the directory is not writable or forbids
+     *     execution
      */
     public ZstdCompression() {
         try {
@@ -59,7 +67,7 @@ public final class ZstdCompression implements Compression {
         return "zstd";
     }
 
-    /** An upper bound of the bytes outside of the heap that the open compressors and decompressors hold. */
+    /** Returns an upper bound on the native memory held by open compressors and decompressors, in bytes. */
     public long nativeBytes() {
         return nativeBytes.get();
     }
@@ -74,7 +82,7 @@ public final class ZstdCompression implements Compression {
         return new ZstdDecompressor();
     }
 
-    /** zstd-jni cannot reach the array of a read-only buffer. */
+    /** Copies read-only heap buffers, whose backing array zstd-jni cannot access. */
     private static ByteBuffer accessible(ByteBuffer input) {
         return input.isDirect() || input.hasArray()
                 ? input
@@ -123,7 +131,7 @@ public final class ZstdCompression implements Compression {
         public void decompress(ByteBuffer input, ByteBuffer output) throws IOException {
             ByteBuffer source = accessible(input);
             try {
-                // A call stops at the end of a frame.
+                // Each call stops at a frame boundary.
                 do {
                     context.decompressByteBufferStream(output, source);
                 } while (source.hasRemaining() && output.hasRemaining());

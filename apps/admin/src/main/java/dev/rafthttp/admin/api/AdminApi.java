@@ -31,7 +31,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 
-/** The HTTP API of a sidecar or relay. Started once, by one thread, which also closes it. */
+/** The HTTP API of a sidecar or relay. Must be started once and closed by the same thread. */
 public final class AdminApi implements AutoCloseable {
     private final Instruments instruments;
     private final Subject subject;
@@ -41,37 +41,37 @@ public final class AdminApi implements AutoCloseable {
     private final Health health;
     private final ApiServer server;
 
-    /** The sidecar or relay that the API describes. Called by any thread. */
+    /** The sidecar or relay that the API exposes. Implementations must be thread-safe. */
     public interface Subject {
         /**
-         * The document of {@code GET /v1/status}.
+         * Returns the response body for {@code GET /v1/status}.
          *
          * @param refused the number of rejected API requests, by HTTP status
          */
         Object status(Map<Integer, Long> refused);
 
-        /** Its metrics, apart from those of the {@link Instruments}. */
+        /** Returns the metrics to export in addition to those of the {@link Instruments}. */
         List<Collector> metrics();
 
-        /** The threads for which traffic waits, by a description. Must not block. */
+        /** Returns the executors on the message path, keyed by description, for health checks. Must not block. */
         Map<String, Executor> threads();
 
-        /** Why it is not ready, apart from a shutdown. */
+        /** Returns the reason why the service is not ready, if any. Shutdown is reported separately. */
         Optional<String> notReady();
 
-        /** The member with a name. */
+        /** Looks up a member by name. */
         Optional<MemberId> named(String name);
 
-        /** The transport whose snapshot rate can be set, if there is one. */
+        /** Returns the transport with an adjustable snapshot rate, if any. */
         Optional<RaftTransport> snapshotSender();
     }
 
     /**
-     * Prepares the server; nothing listens before {@link #bind}.
+     * Creates the server without binding it.
      *
-     * @param version the etcd version that is announced
-     * @param endpoints handles the paths that only this kind of process has
-     * @param around wraps the handler of all requests
+     * @param version the etcd version to advertise
+     * @param endpoints handles the paths that are specific to the sidecar or relay
+     * @param around decorates the root handler
      */
     public AdminApi(
             ApiSettings settings,
@@ -100,39 +100,39 @@ public final class AdminApi implements AutoCloseable {
     }
 
     /**
-     * Takes the address, and handles no request yet.
+     * Binds the listen address. Requests are not served until {@link #start} is called.
      *
-     * @throws dev.rafthttp.admin.http.CannotListenException if the address cannot be taken
+     * @throws dev.rafthttp.admin.http.CannotListenException if the address cannot be bound
      */
     public void bind() {
         server.bind();
     }
 
-    /** Begins to handle requests. */
+    /** Starts serving requests. */
     public void start() {
         health.start();
         server.start();
     }
 
-    /** Runs a task later, which must not block. While the server does not run, the task is dropped. */
+    /** Schedules a non-blocking task. The task is discarded if the server is not running. */
     public void schedule(Runnable task, long delayMillis) {
         server.schedule(task, delayMillis);
     }
 
-    /** Reports not ready from now on, and emits the event {@code draining}. */
+    /** Marks the service as not ready and emits the {@code draining} event. */
     public void drain(Duration grace) {
         health.drain();
         instruments.events().draining(grace);
     }
 
-    /** Ends health checks, faults and event streams. Call it before closing a transport, which causes events. */
+    /** Stops health checks, fault injection and event streams. Call before closing a transport, which emits events. */
     public void detach() {
         health.close();
         events.close();
         instruments.faults().ifPresent(FaultInjector::close);
     }
 
-    /** Ends all requests, and stops the server. */
+    /** Completes open responses and stops the server. */
     @Override
     public void close() {
         detach();
@@ -175,7 +175,7 @@ public final class AdminApi implements AutoCloseable {
             return true;
         }
 
-        /** Some requests write a file, or close connections. Jetty would otherwise ask the wrapped handler. */
+        /** Some requests write files or close connections, so this overrides the wrapped handler's invocation type. */
         @Override
         public InvocationType getInvocationType() {
             return InvocationType.BLOCKING;

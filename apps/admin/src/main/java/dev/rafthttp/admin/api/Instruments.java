@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What observes and disturbs the traffic of a sidecar or relay. {@link AdminApi} serves it.
+ * The observability and fault injection components that {@link AdminApi} exposes.
  *
- * @param tap also shows each message to the safety checker
- * @param faults empty unless faults are enabled
+ * @param tap the message tap, which also feeds the safety checker
+ * @param faults the fault injector, or empty if fault injection is disabled
  */
 public record Instruments(
         EventLog events,
@@ -27,18 +27,18 @@ public record Instruments(
         Optional<FaultInjector> faults) {
 
     /**
-     * Creates the instruments of a process.
+     * Creates the instruments for a sidecar or relay.
      *
-     * @param self the member beside this process; empty if the process stands between all members
+     * @param self the local member, or empty if the process relays for all members
      */
     public static Instruments of(Experiment experiment, Optional<MemberId> self) {
         return of(experiment, self, any -> {});
     }
 
     /**
-     * Creates the instruments, with a further observer of messages.
+     * Creates the instruments with an additional message observer.
      *
-     * @param watch sees every message before the tap's readers do, and must not block
+     * @param watch receives every message before the tap's readers; must not block
      */
     public static Instruments of(Experiment experiment, Optional<MemberId> self, Consumer<RoutedMessage> watch) {
         EventLog events = new EventLog();

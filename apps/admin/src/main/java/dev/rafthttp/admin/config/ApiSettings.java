@@ -7,23 +7,23 @@ import java.net.URI;
 import java.util.Optional;
 
 /**
- * The HTTP API of a sidecar or relay.
+ * Settings for the HTTP API of a sidecar or relay.
  *
  * @param listen an http, https or unix URL
- * @param token the bearer token that requests must carry; empty if they need none
- * @param tls present if the URL is https
+ * @param token the required bearer token, or empty to disable authentication
+ * @param tls the TLS settings, present if the URL is https
  */
 public record ApiSettings(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls) {
-    /** Connections in use at a time: 1,024, or an eighth of the file descriptor limit. */
+    /** Maximum number of concurrent connections: 1,024 or an eighth of the file descriptor limit. */
     public static final int MAX_CONNECTIONS = AccessLimits.DEFAULT.unauthenticatedConnections();
 
-    /** Readers of the tap, and readers of events. */
+    /** Maximum number of concurrent readers per streaming endpoint (tap and events). */
     public static final int MAX_READERS = 8;
 
-    /** Peers or members that can be added through the API. */
+    /** Maximum number of peers or members that can be added through the API. */
     public static final int MAX_PEERS = 256;
 
-    /** An API without a token and without TLS. */
+    /** Returns settings without authentication or TLS. */
     public static ApiSettings plain(URI listen) {
         return new ApiSettings(listen, Optional.empty(), Optional.empty());
     }

@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses durations as etcd does, which uses Go's {@code time.ParseDuration}. None is negative. */
+/** Parses non-negative durations in the format of Go's {@code time.ParseDuration}, which etcd uses. */
 public final class Durations {
     private static final String EXPECTED = "a duration such as 500ms, 1.5s or 1m30s";
 
     private static final Pattern PART = Pattern.compile("(\\d{1,19}(?:\\.\\d{0,19})?|\\.\\d{1,19})([^\\d.]+)");
 
-    /** Go accepts both the micro sign and the Greek letter. */
+    /** Nanoseconds per unit. Go accepts both the micro sign and the Greek letter mu. */
     private static final Map<String, Long> NANOS = Map.of(
             "ns", 1L,
             "us", 1_000L,
@@ -26,9 +26,9 @@ public final class Durations {
     private Durations() {}
 
     /**
-     * Parses {@code 0}, or decimal numbers that each have a unit: ns, us, ms, s, m or h.
+     * Parses {@code 0} or a sequence of decimal numbers, each with a unit suffix: ns, us, ms, s, m or h.
      *
-     * @throws IllegalArgumentException if the text has another form, or overflows in nanoseconds
+     * @throws IllegalArgumentException if the text is malformed or exceeds {@link Long#MAX_VALUE} nanoseconds
      */
     public static Duration parse(String text) {
         String unsigned = text.strip().replaceFirst("^\\+", "");

@@ -1,22 +1,22 @@
 package dev.rafthttp.admin.config;
 
 /**
- * What a sidecar or relay does for experiments, beside its work.
+ * Optional testing features of a sidecar or relay.
  *
- * @param checksSafety whether it checks Raft's safety properties in the messages that pass
- * @param makesFaults whether its API can let it lose, delay, repeat and reorder messages
+ * @param checksSafety whether to check messages for violations of Raft's safety properties
+ * @param makesFaults whether the API allows fault injection: dropping, delaying, duplicating and reordering messages
  */
 public record Experiment(boolean checksSafety, boolean makesFaults) {
-    /** The option that sets {@link #checksSafety}. Errors quote it. */
+    /** The command-line option for {@link #checksSafety}. */
     public static final String CHECK_SAFETY = "--check-safety";
 
-    /** The option that sets {@link #makesFaults}. Errors quote it. */
+    /** The command-line option for {@link #makesFaults}. */
     public static final String ENABLE_FAULTS = "--enable-faults";
 
-    /** None: messages pass, and nothing else. */
+    /** Disables all testing features. */
     public static final Experiment NONE = new Experiment(false, false);
 
-    /** The same, with faults. */
+    /** Returns a copy with fault injection enabled. */
     public Experiment withFaults() {
         return new Experiment(checksSafety, true);
     }

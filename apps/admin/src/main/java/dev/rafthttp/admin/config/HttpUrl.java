@@ -8,29 +8,29 @@ import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.util.Locale;
 
-/** Reads URLs of the form {@code http://HOST:PORT}; for a peer, {@code https://HOST:PORT} is also allowed. */
+/** Parses URLs of the form {@code http://HOST:PORT} or {@code https://HOST:PORT}. */
 public final class HttpUrl {
-    /** The form, for messages. */
+    /** The plain HTTP URL syntax, for error messages. */
     public static final String EXPECTED = expected("http");
 
-    /** The form of a peer's URL, for messages. */
+    /** The peer URL syntax, for error messages. */
     public static final String EXPECTED_OF_PEER = "http(s)://HOST:PORT";
 
     private HttpUrl() {}
 
     /**
-     * Reads a URL without TLS.
+     * Parses an {@code http} URL.
      *
-     * @throws IllegalArgumentException if it has another form; the message says in a few words what is wrong
+     * @throws IllegalArgumentException if the URL is invalid
      */
     public static URI parse(String text) {
         return parse(text, "http");
     }
 
     /**
-     * Reads a URL with this scheme, http or https.
+     * Parses a URL that must have the given scheme, {@code http} or {@code https}.
      *
-     * @throws IllegalArgumentException if it has another form; the message says in a few words what is wrong
+     * @throws IllegalArgumentException if the URL is invalid
      */
     public static URI parse(String text, String scheme) {
         URI url = parsePeer(text);
@@ -40,19 +40,19 @@ public final class HttpUrl {
         return url;
     }
 
-    /** The form of a URL with a scheme, for messages. */
+    /** Returns the URL syntax for the given scheme, for error messages. */
     public static String expected(String scheme) {
         return scheme + "://HOST:PORT";
     }
 
     /**
-     * Reads a peer's URL.
+     * Parses a peer URL.
      *
-     * @throws IllegalArgumentException if it has another form; the message says in a few words what is wrong
+     * @throws IllegalArgumentException if the URL is invalid
      */
     public static URI parsePeer(String text) {
         if (!text.contains("://")) {
-            // Without "://", what is before the colon may be a host. The parser's own message would then be misleading.
+            // URI would parse the host in "host:port" as a scheme and report a misleading error.
             throw new IllegalArgumentException("its scheme is neither http nor https");
         }
         URI url;
@@ -67,12 +67,12 @@ public final class HttpUrl {
         PeerUrls.validationError(url).ifPresent(reason -> {
             throw new IllegalArgumentException(reason);
         });
-        // WIRE: etcd derives IDs from the URLs as they are written, and writes none with a slash.
+        // WIRE: etcd derives member IDs from the URL strings, which never have a trailing slash.
         return PeerUrls.withLowerCaseScheme(
                 text.endsWith("/") ? URI.create(text.substring(0, text.length() - 1)) : url);
     }
 
-    /** Whether only this machine can reach the URL. False for a host name that has no address. */
+    /** Returns whether the host resolves only to loopback addresses. Returns false if it cannot be resolved. */
     public static boolean isLoopback(URI url) {
         try {
             for (InetAddress address : InetAddress.getAllByName(UrlHost.of(url).name())) {

@@ -13,20 +13,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Finds out whether a URL leads to a listener of this process, even if the two are written differently: with a name, an
- * address or 0.0.0.0.
+ * Detects whether a URL points to a local listener, even if one uses a host name and the other an IP address or
+ * 0.0.0.0.
  */
 public final class LocalAddresses {
-    /** How long to wait for a name server that does not respond. */
+    /** Timeout for DNS lookups. */
     private static final long LOOKUP_SECONDS = 2;
 
     private LocalAddresses() {}
 
     /**
-     * Whether a connection to a URL would reach a listener of this machine. May block while a name is looked up, but
-     * only if the ports are equal. False for a name that has no address.
+     * Returns whether a connection to {@code url} would reach the local listener, or false if the host cannot be
+     * resolved. May block on a DNS lookup if the ports are equal.
      *
-     * @param listener the URL that this process listens on, or will listen on
+     * @param listener the listen URL of this process, which need not be bound yet
      */
     public static boolean reaches(URI url, URI listener) {
         if (url.equals(listener)) {
@@ -49,7 +49,7 @@ public final class LocalAddresses {
         if (listening.isAnyLocalAddress()) {
             return isOfThisMachine(address);
         }
-        // The system takes a connection to 0.0.0.0 to loopback.
+        // The OS routes connections to 0.0.0.0 to the loopback interface.
         return address.equals(listening) || (address.isAnyLocalAddress() && listening.isLoopbackAddress());
     }
 

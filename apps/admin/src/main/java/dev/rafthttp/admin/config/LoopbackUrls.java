@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Finds URLs for members that run on this machine only. Their ports are below the range that systems use for outgoing
- * connections. Otherwise, such a connection could have a member's port when the member comes back.
+ * Allocates loopback URLs for local clusters. The ports are below the ephemeral range, so an outgoing connection cannot
+ * occupy a member's port while the member restarts.
  */
 public final class LoopbackUrls {
     private static final int FIRST = 14_000;
@@ -21,10 +21,10 @@ public final class LoopbackUrls {
     private LoopbackUrls() {}
 
     /**
-     * Finds URLs at which no process listens.
+     * Finds unused loopback ports.
      *
-     * @return {@code count} different ones, {@code http://127.0.0.1:PORT}
-     * @throws IllegalStateException if there are not enough
+     * @return {@code count} distinct URLs of the form {@code http://127.0.0.1:PORT}
+     * @throws IllegalStateException if too few ports are free
      */
     public static List<URI> free(int count) {
         List<URI> free = new ArrayList<>();
@@ -42,9 +42,9 @@ public final class LoopbackUrls {
     }
 
     /**
-     * Takes a port for about a minute, so that no other search of any process finds it. A connection that is closed on
-     * this side first leaves the port in the state TIME_WAIT. Only a server that sets SO_REUSEADDR can have it then, as
-     * those of Java and Go do.
+     * Reserves a port for about a minute, so that concurrent searches in other processes skip it. Closing the server
+     * side of a connection first leaves the port in TIME_WAIT, where only sockets with SO_REUSEADDR can bind it. Java
+     * and Go servers set that option.
      */
     static boolean claim(int port) {
         InetAddress loopback = InetAddress.getLoopbackAddress();

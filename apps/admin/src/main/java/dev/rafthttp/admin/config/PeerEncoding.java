@@ -5,9 +5,9 @@ import dev.rafthttp.spi.Compression;
 import java.util.Optional;
 
 /**
- * The checksums and the compression that a process offers to its peers.
+ * The checksum and compression settings that a process offers to its peers.
  *
- * @param compression shared by all transports of the process; empty: none
+ * @param compression the codec shared by all transports in the process, or empty to disable compression
  */
 public record PeerEncoding(Checksums checksums, Optional<Compression> compression) {
     public static final PeerEncoding DEFAULT = new PeerEncoding(Checksums.AUTO, Optional.empty());

@@ -2,22 +2,28 @@ package dev.rafthttp.admin.config;
 
 import java.time.Duration;
 
-/** A sidecar or relay, as the process that runs it sees it. Started once, by one thread, which also closes it. */
+/** The lifecycle of a sidecar or relay. Must be started once and closed by the same thread. */
 public interface Service extends AutoCloseable {
     /**
-     * Starts it.
+     * Starts the service.
      *
-     * @throws CannotRunException if it cannot run, for a reason outside of this process
+     * @throws CannotRunException if an external condition prevents it from starting
      */
     void start();
 
-    /** Announces the shutdown: reports not ready, emits the event {@code draining}, and goes on carrying messages. */
+    /**
+     * Begins a graceful shutdown: reports not ready and emits the {@code draining} event, but keeps forwarding
+     * messages.
+     */
     void drain();
 
-    /** Whether a Raft node or etcd member is connected, and may still need its messages carried. */
+    /** Returns whether a Raft node or etcd member is still connected. */
     boolean isAttached();
 
-    /** How long a node may stay attached after {@link #drain}, and how long {@link #close} may take. */
+    /**
+     * Returns the grace period, which limits both the wait for a node to detach after {@link #drain} and {@link
+     * #close}.
+     */
     Duration grace();
 
     @Override

@@ -3,17 +3,17 @@ package dev.rafthttp.admin.config;
 import java.nio.file.Path;
 
 /**
- * Where a sidecar or relay writes.
+ * The storage settings of a sidecar or relay.
  *
- * @param stateDir for changes made through the API
- * @param snapshotDir for received snapshot data
- * @param snapshotQuota the most bytes in that directory
+ * @param stateDir the directory for changes made through the API
+ * @param snapshotDir the directory for received snapshot data
+ * @param snapshotQuota the size limit of {@code snapshotDir}, in bytes
  */
 public record Storage(Path stateDir, Path snapshotDir, long snapshotQuota) {
-    /** Leaves only the snapshot store's own reserve of free disk space. */
+    /** Disables the quota. The snapshot store still reserves some free disk space. */
     public static final long NO_QUOTA = Long.MAX_VALUE;
 
-    /** Keeps everything below one directory, without a quota. */
+    /** Returns settings that store everything under one directory, without a quota. */
     public static Storage in(Path stateDir) {
         return new Storage(stateDir, stateDir.resolve("snapshots"), NO_QUOTA);
     }

@@ -2,14 +2,14 @@ package dev.rafthttp.admin.config;
 
 import java.util.regex.Pattern;
 
-/** Makes text from files, arguments and other processes safe to print. */
+/** Sanitizes untrusted text for terminal output. */
 public final class Terminal {
-    /** Controls begin escape sequences, and format characters can reverse the direction of a line. */
+    /** Control characters can start escape sequences, and format characters can reverse the text direction. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+");
 
     private Terminal() {}
 
-    /** The text with one blank for each run of unprintable characters. */
+    /** Replaces each run of unprintable characters with a single space. */
     public static String oneLine(String text) {
         return UNPRINTABLE.matcher(text).replaceAll(" ");
     }

@@ -10,15 +10,15 @@ import java.util.function.Consumer;
 /**
  * The settings that a sidecar or relay applies to each of its transports.
  *
- * @param access also enforced by the relay's frontends
- * @param others sets everything that only the transport needs to know
+ * @param access the connection limits, which the relay's frontends also enforce
+ * @param others applies the remaining builder options
  */
 public record TransportSettings(
         PeerEncoding encoding, AccessLimits access, Consumer<JettyRaftTransport.Builder> others) {
     public static final TransportSettings DEFAULT =
             new TransportSettings(PeerEncoding.DEFAULT, AccessLimits.DEFAULT, builder -> {});
 
-    /** A copy that also applies further settings. */
+    /** Returns a copy that also applies the given builder options. */
     public TransportSettings with(Consumer<JettyRaftTransport.Builder> more) {
         return new TransportSettings(encoding, access, others.andThen(more));
     }
@@ -41,7 +41,7 @@ public record TransportSettings(
         return builder;
     }
 
-    /** The memory limits that result from these settings. They are the same for every member. */
+    /** Returns the resulting memory limits, which are the same for every member. */
     public HeapLimits limits() {
         return builder(new MemberId(1), new ClusterId(1)).limits();
     }

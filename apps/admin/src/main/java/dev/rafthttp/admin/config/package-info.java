@@ -1,4 +1,4 @@
-/** The configuration of a sidecar or relay: limits, directories, URLs, and how values are parsed and validated. */
+/** Sidecar and relay settings, and parsers for their values. */
 @NullMarked
 package dev.rafthttp.admin.config;
 

@@ -21,18 +21,18 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Derives the problems of a sidecar or relay from its status at one moment. Not thread-safe. */
+/** Derives the current problems of a sidecar or relay from a status snapshot. Not thread-safe. */
 public final class Diagnosis {
-    /** A follower that lags for less catches up by itself. The alert RafthttpFollowerLags has the same threshold. */
+    /** Shorter lags are usually transient. Matches the threshold of the RafthttpFollowerLags alert. */
     private static final double MAX_LAG_SECONDS = 5;
 
     private final Function<MemberId, String> names;
     private final Map<Kind, List<String>> found = new EnumMap<>(Kind.class);
 
-    /** Members with a problem that explains why their links are down. */
+    /** Members already reported as unreachable or unroutable. Problems with their links are suppressed. */
     private final Set<MemberId> lost = new HashSet<>();
 
-    /** In order of urgency. */
+    /** Problem kinds, most urgent first. */
     private enum Kind {
         REMOVED(true),
         NO_LEADER(true),
@@ -57,22 +57,22 @@ public final class Diagnosis {
         }
     }
 
-    /** @param names gives the name by which a message refers to a member */
+    /** @param names maps member IDs to display names */
     public Diagnosis(Function<MemberId, String> names) {
         this.names = names;
     }
 
-    /** A peer has reported that the sidecar's member was removed. */
+    /** Records that a peer reported the local member as removed. */
     public void removed(Removal removal) {
         add(Kind.REMOVED, "This member has been removed from the cluster, according to " + name(removal.reportedBy()));
     }
 
-    /** No node takes the sidecar's messages. */
+    /** Records that no Raft node is attached to the sidecar. */
     public void noNode() {
         add(Kind.NO_NODE, "No Raft node is attached to this sidecar");
     }
 
-    /** Snapshots to a peer have failed several times in a row. */
+    /** Records repeated snapshot failures for a peer. */
     public void snapshotFailing(MemberId peer, long group, int failures, String cause) {
         add(
                 Kind.SNAPSHOT_FAILING,
@@ -80,7 +80,7 @@ public final class Diagnosis {
                         + " times: " + cause);
     }
 
-    /** Entries to a peer are repeatedly dropped because their queue is full. */
+    /** Records that a peer's send queue overflows repeatedly. */
     public void queueOverflowing(MemberId peer, long queueBytes) {
         add(
                 Kind.QUEUE_OVERFLOWING,
@@ -91,13 +91,13 @@ public final class Diagnosis {
                         queueBytes / (double) (1 << 20)));
     }
 
-    /** The relay has no route to a member of its cluster. */
+    /** Records that the relay has no route to a cluster member. */
     public void unrouted(MemberId member, String name, String reason) {
         lost.add(member);
         add(Kind.UNROUTED, (name.isEmpty() ? member : name) + " cannot be routed: " + reason);
     }
 
-    /** Adds the problems of Raft and of the links, and returns all, the most urgent first. Call it once. */
+    /** Adds Raft and link problems, and returns all problems, most urgent first. Must be called only once. */
     public List<Problem> problems(RaftStatus raft, List<TransportStatus> transports) {
         checkLeader(raft);
         checkMembers(raft);
@@ -142,7 +142,7 @@ public final class Diagnosis {
         }
     }
 
-    /** Only the worst lag, because one slow member can lag in thousands of groups. */
+    /** Reports only the worst lag, because one slow member can lag in thousands of groups. */
     private void checkLag(RaftStatus raft) {
         Stream<RaftStatus.Lag> single = raft.followers().stream()
                 .map(follower -> new RaftStatus.Lag(
@@ -175,7 +175,7 @@ public final class Diagnosis {
         } else if (peer.link().filter(LinkStatus::slow).isPresent()) {
             add(Kind.SLOW_LINK, "The link " + link + " is slow");
         }
-        // The defaults follow the heap, which is rarely the same to the byte.
+        // Tolerate a 10% difference: the default limit depends on the heap size, which varies slightly.
         peer.maxMessageBytes()
                 .filter(limits -> Math.abs(limits.local() - limits.peer()) > limits.local() / 10)
                 .ifPresent(limits -> add(

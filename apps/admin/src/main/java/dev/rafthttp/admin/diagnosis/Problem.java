@@ -1,10 +1,10 @@
 package dev.rafthttp.admin.diagnosis;
 
 /**
- * Something that is wrong now.
+ * A current problem of a sidecar or relay.
  *
- * @param kind a stable identifier, for programs
+ * @param kind a stable, machine-readable identifier
  * @param severity {@code critical} or {@code warning}
- * @param message one line, for people
+ * @param message a human-readable, one-line description
  */
 public record Problem(String kind, String severity, String message) {}

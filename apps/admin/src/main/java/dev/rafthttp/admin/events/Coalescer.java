@@ -6,12 +6,13 @@ import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combines occurrences, of which there may be thousands per second, into few events. The first occurrence of a subject
- * becomes an event at once; after that there is at most one event per interval. Subjects are never forgotten, so there
- * must be few. Thread-safe; its lock is not held while the listener runs.
+ * Coalesces frequent occurrences into rate-limited events. The first occurrence of a subject is emitted immediately;
+ * later ones are merged into at most one event per interval. Subjects are never evicted, so their number must be small.
  *
- * @param <S> the subject of an occurrence
- * @param <T> an occurrence
+ * <p>Thread-safe. The listener is invoked without holding the lock.
+ *
+ * @param <S> the subject type
+ * @param <T> the occurrence type
  */
 public final class Coalescer<S, T> {
     private final long intervalMillis;
@@ -26,15 +27,15 @@ public final class Coalescer<S, T> {
         private boolean isScheduled;
     }
 
-    /** Receives the events. */
+    /** Receives coalesced events. */
     @FunctionalInterface
     public interface Listener<S, T> {
         /**
-         * Receives one event.
+         * Called for each coalesced event.
          *
-         * @param count occurrences since the subject's last event
-         * @param total occurrences since the start
-         * @param merged the occurrences since the last event
+         * @param count the number of occurrences since the subject's previous event
+         * @param total the number of occurrences since startup
+         * @param merged the merged occurrences since the previous event
          */
         void onEvent(S subject, long count, long total, T merged);
     }
@@ -45,19 +46,19 @@ public final class Coalescer<S, T> {
         void run(Runnable task, long delayMillis);
     }
 
-    /** A coalescer whose events carry the newest occurrence. */
+    /** Creates a coalescer that reports the most recent occurrence in each event. */
     public Coalescer(long intervalMillis, Listener<S, T> listener) {
         this(intervalMillis, (older, newer) -> newer, listener);
     }
 
-    /** @param merge adds an occurrence to the earlier ones; runs under the lock */
+    /** @param merge merges a new occurrence into the pending one; called while holding the lock */
     public Coalescer(long intervalMillis, BinaryOperator<T> merge, Listener<S, T> listener) {
         this.intervalMillis = intervalMillis;
         this.merge = merge;
         this.listener = listener;
     }
 
-    /** Records an occurrence. {@code later} schedules the event for further ones. */
+    /** Records an occurrence. Uses {@code later} to schedule the next flush. */
     public void add(S subject, T occurrence, Later later) {
         Tally<T> tally;
         synchronized (this) {
@@ -73,7 +74,7 @@ public final class Coalescer<S, T> {
         flush(subject, tally, later);
     }
 
-    /** Emits what is pending and schedules itself again, until nothing is. */
+    /** Emits the pending event, if any, and schedules the next flush. */
     private void flush(S subject, Tally<T> tally, Later later) {
         T merged;
         long count;
@@ -100,7 +101,7 @@ public final class Coalescer<S, T> {
         }
     }
 
-    /** How many occurrences there were, by subject. */
+    /** Returns the total number of occurrences per subject. */
     public synchronized Map<S, Long> totals() {
         Map<S, Long> totals = new HashMap<>();
         tallies.forEach((subject, tally) -> totals.put(subject, tally.total));

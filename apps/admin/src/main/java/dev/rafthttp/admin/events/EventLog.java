@@ -17,25 +17,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of this run of a command, for the readers of {@code GET /v1/events}. The newest events are kept. A reader
- * that was away for a short time therefore misses none, and a reader that was away for longer is told how many it
- * missed. Events are kept in {@link Buffer}s, so that frequent events do not push out rare ones.
+ * An in-memory log of recent events for {@code GET /v1/events}. A reader can resume after a short disconnect without
+ * loss; otherwise it receives the number of missed events. Events are stored in separate {@link Buffer}s, so that
+ * frequent events do not evict rare ones.
  *
- * <p>Any thread. Guarded by its own lock, which is not held while the listener is told.
+ * <p>Thread-safe. The listener is invoked without holding the lock.
  */
 public final class EventLog {
-    /** Events per buffer, by default. This is enough for hours in which peers come and go. */
+    /** Default buffer capacity, enough for hours of peer connection events. */
     public static final int CAPACITY = 1024;
 
-    /** An ID as {@link #id} makes it: a run, and a position in it. */
+    /** Matches the output of {@link #id}: a run ID followed by a position. */
     private static final Pattern ID = Pattern.compile("([0-9a-f]{16})-([0-9]{1,18})-([0-9]{1,18})");
 
-    /** The ID of this run. It is part of the events' IDs, which therefore differ from those of earlier runs. */
+    /** Identifies this process run, so that event IDs are unique across restarts. */
     private final String run = String.format(Locale.ROOT, "%016x", new SecureRandom().nextLong());
 
     private final Instant started = Instant.now();
 
-    // The next three are guarded by this.
+    // The next three fields are guarded by this.
     private final List<Buffer> buffers = new ArrayList<>();
     private Position end = Position.START;
     private final Map<String, Event> announced = new LinkedHashMap<>();
@@ -43,13 +43,13 @@ public final class EventLog {
     private volatile Runnable listener = () -> {};
 
     /**
-     * A position between two events of this run. A reader at this position has seen everything before it.
+     * A reader's cursor between two events.
      *
-     * @param number how many events are before it
-     * @param counted how many of these count as missed if a reader does not see them
+     * @param number the number of preceding events
+     * @param counted the number of preceding events that count as missed if evicted unread
      */
     public record Position(long number, long counted) {
-        /** Before the first event. */
+        /** The position before the first event. */
         public static final Position START = new Position(0, 0);
 
         private Position next(boolean isCounted) {
@@ -62,20 +62,20 @@ public final class EventLog {
     }
 
     /**
-     * An event.
+     * A logged event.
      *
-     * @param at the position after it
-     * @param isCounted whether it counts as missed if a reader does not see it
-     * @param kind the event's name
-     * @param data JSON on one line
+     * @param at the position after the event
+     * @param isCounted whether the event counts as missed if evicted unread
+     * @param kind the event name
+     * @param data the payload as single-line JSON
      */
     public record Event(Position at, boolean isCounted, String kind, String data) {}
 
     /**
-     * The events that a reader has not seen yet.
+     * A batch of unread events.
      *
-     * @param missed how many earlier events, which count as missed, are no longer kept
-     * @param events the events, the oldest first
+     * @param missed the number of unread events that were evicted
+     * @param events the events, oldest first
      * @param end the position after the last event
      */
     public record Page(long missed, List<Event> events, Position end) {}
@@ -86,9 +86,9 @@ public final class EventLog {
     private record Run(String run, Instant started, Optional<String> previousRun) {}
 
     /**
-     * Keeps the events of some kinds. Events of other buffers cannot push them out. There are two kinds of buffers. One
-     * keeps its newest events, and a reader learns how many it missed. The other is for events that tell the state of a
-     * subject: it keeps only the newest event per subject, and the older ones do not count as missed.
+     * A bounded event buffer with its own eviction. A buffer either retains the most recent events and counts evicted
+     * ones as missed, or retains only the latest event per subject. In the latter case, superseded events do not count
+     * as missed.
      */
     public final class Buffer {
         private final boolean newestOnly;
@@ -101,26 +101,29 @@ public final class EventLog {
         }
 
         /**
-         * Adds an event with the current time.
+         * Adds an event with the current timestamp.
          *
-         * @param subject what the event is about
+         * @param subject the key under which the event supersedes earlier ones
          * @param data a record or a JSON object
          */
         public void add(String kind, String subject, Object data) {
             EventLog.this.add(this, kind, subject, data, false);
         }
 
-        /** Adds an event to a buffer that does not distinguish subjects. */
+        /** Adds an event, using its kind as the subject. */
         public void add(String kind, Object data) {
             add(kind, kind, data);
         }
 
-        /** Adds an event that every later response repeats directly after the run. A newer one of its kind replaces it. */
+        /**
+         * Adds an event that is replayed to each new reader after the {@code run} event, until another of its kind
+         * replaces it.
+         */
         public void announce(String kind, Object data) {
             EventLog.this.add(this, kind, kind, data, true);
         }
 
-        /** Forgets the event of a subject. */
+        /** Removes the event for a subject. */
         public void forget(String subject) {
             synchronized (EventLog.this) {
                 kept.remove(subject);
@@ -129,7 +132,7 @@ public final class EventLog {
 
         private void keep(String subject, Event event) {
             Object key = newestOnly ? subject : event.at();
-            // Removed first, so that the new event is the last in order, and not in the place of the old one.
+            // Remove first: put() would keep the old entry's position in the insertion order.
             kept.remove(key);
             kept.put(key, event);
             if (kept.size() > capacity) {
@@ -138,17 +141,17 @@ public final class EventLog {
         }
     }
 
-    /** Makes a buffer that keeps the newest {@value #CAPACITY} events. */
+    /** Creates a buffer that retains the last {@value #CAPACITY} events. */
     public Buffer keepingAll() {
         return keepingAll(CAPACITY);
     }
 
-    /** Makes a buffer that keeps so many of its newest events. */
+    /** Creates a buffer that retains the last {@code capacity} events. */
     public Buffer keepingAll(int capacity) {
         return buffer(false, capacity);
     }
 
-    /** Makes a buffer that keeps the newest event per subject, for up to {@value #CAPACITY} subjects. */
+    /** Creates a buffer that retains the latest event per subject, for up to {@value #CAPACITY} subjects. */
     public Buffer keepingNewest() {
         return buffer(true, CAPACITY);
     }
@@ -175,22 +178,22 @@ public final class EventLog {
         listener.run();
     }
 
-    /** Announces that this process shuts down within a grace period. */
+    /** Announces that the process will shut down within the grace period. */
     public void draining(Duration grace) {
         keepingAll(1).announce("draining", new Draining(grace.toMillis() / 1000.0));
     }
 
-    /** Sets what is called after each event, on the event's thread. It must not block. */
+    /** Sets the listener to run after each event is added. It runs on the adding thread and must not block. */
     void listener(Runnable told) {
         listener = told;
     }
 
-    /** The position after the newest event. */
+    /** Returns the position after the latest event. */
     synchronized Position end() {
         return end;
     }
 
-    /** The events after a position that are kept, and the number of those that are not. */
+    /** Returns the retained events after a position, and the number of evicted ones. */
     public synchronized Page after(Position seen) {
         List<Event> some = new ArrayList<>();
         if (end.isBehind(seen)) {
@@ -205,36 +208,36 @@ public final class EventLog {
         return new Page(end.counted() - seen.counted() - kept, some, end);
     }
 
-    /** The events that every response repeats after the run. */
+    /** Returns the events to replay to each new reader. */
     synchronized List<Event> announced() {
         return List.copyOf(announced.values());
     }
 
-    /** The ID of this run. */
+    /** Returns the ID of this process run. */
     public String run() {
         return run;
     }
 
     /**
-     * The data of the first event of a response, as JSON on one line.
+     * Returns the payload of the {@code run} event as single-line JSON.
      *
-     * @param previousRun the run whose events the reader saw last, if that was another one
+     * @param previousRun the run of the reader's last event, if it differs from the current run
      */
     String runData(Optional<String> previousRun) {
         return Documents.line(Documents.object(new Run(run, started, previousRun)));
     }
 
-    /** The {@code Last-Event-ID} of a reader that has seen everything before a position. */
+    /** Returns the SSE event ID for a position. */
     public String id(Position at) {
         return run + "-" + at.number() + "-" + at.counted();
     }
 
     /**
-     * The pages of a new reader.
+     * Creates the page source for a new reader.
      *
-     * @param lastId the ID of the last event that the reader saw. If it is from another run, the reader gets all events
-     *     that are kept of this run. If it is null, the reader gets only events from now on
-     * @throws IllegalArgumentException if it is not an ID
+     * @param lastId the reader's {@code Last-Event-ID}, or null to receive only new events. An ID from another run
+     *     replays all retained events
+     * @throws IllegalArgumentException if the ID is malformed
      */
     public EventPages pages(@Nullable String lastId) {
         if (lastId == null) {
@@ -251,8 +254,7 @@ public final class EventLog {
         Position now = end();
         long number = Long.parseLong(id.group(2));
         long counted = Long.parseLong(id.group(3));
-        // This run has not given out an ID after its newest event. If it were accepted, the reader would miss all
-        // events up to that ID.
+        // Clamp IDs from the future. Otherwise the reader would skip all events up to that ID.
         return new EventPages(
                 this,
                 number > now.number() || counted > now.counted() ? now : new Position(number, counted),

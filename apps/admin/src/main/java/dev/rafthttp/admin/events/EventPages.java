@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Writes the events that one reader has not seen yet as server-sent events. The first event names the run. Announced
- * events follow it. Belongs to the thread that writes the response.
+ * Formats a reader's unread events as server-sent events, starting with the {@code run} event and any announcements.
+ * Confined to the thread that writes the response.
  */
 public final class EventPages implements PagedResponse.Pages {
     private final EventLog log;
@@ -14,7 +14,7 @@ public final class EventPages implements PagedResponse.Pages {
     private EventLog.Position seen;
     private boolean begun;
 
-    /** @param previousRun the run whose events the reader saw last, if that was another one */
+    /** @param previousRun the run of the reader's last event, if it differs from the current run */
     EventPages(EventLog log, EventLog.Position seen, Optional<String> previousRun) {
         this.log = log;
         this.seen = seen;
@@ -46,7 +46,7 @@ public final class EventPages implements PagedResponse.Pages {
                 .forEach(event -> append(page, seen, event.kind(), event.data()));
     }
 
-    /** @param at the position of a reader that has seen this event */
+    /** @param at the position from which a reader resumes after this event */
     private void append(StringBuilder page, EventLog.Position at, String kind, String data) {
         page.append("id: ").append(log.id(at)).append('\n');
         page.append("event: ").append(kind).append('\n');

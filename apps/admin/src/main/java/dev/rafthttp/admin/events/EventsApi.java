@@ -10,8 +10,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * {@code GET /v1/events}: server-sent events, beginning now or after {@code Last-Event-ID}. The first event names the
- * run. There may be any number of readers.
+ * Serves {@code GET /v1/events} as server-sent events, resuming after {@code Last-Event-ID} if present. Supports
+ * concurrent readers.
  */
 public final class EventsApi {
     public static final String PATH = "/v1/events";
@@ -46,7 +46,7 @@ public final class EventsApi {
         reader.open();
     }
 
-    /** Ends all responses. */
+    /** Completes all open responses. */
     public void close() {
         readers.forEach(PagedResponse::end);
     }

@@ -1,4 +1,4 @@
-/** Events: what the API tells besides messages and status. */
+/** The event log and its server-sent events endpoint. */
 @NullMarked
 package dev.rafthttp.admin.events;
 

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A rule at work: its chance in each direction, and what it has done. Any thread. */
+/** An installed fault rule with its counters and per-direction state. Thread-safe. */
 final class ActiveRule {
     private final FaultRule rule;
     private final long seed;
@@ -20,19 +20,17 @@ final class ActiveRule {
     private final AtomicLong applied = new AtomicLong();
     private final LongAdder overflowed = new LongAdder();
 
-    /** The messages of one direction for which the rule is. */
     private static final class OneDirection {
-        /** One per direction, so that a seed gives the same faults however the directions interleave. */
+        /** Each direction has its own generator, so a seed is reproducible regardless of interleaving. */
         private final SplittableRandom random;
 
-        /** When the next message may be sent, if the direction is throttled. Guarded by this. */
+        /** Earliest time at which the throttle allows the next message. Guarded by this. */
         private long freeNanos = System.nanoTime();
 
         OneDirection(long seed) {
             random = new SplittableRandom(seed);
         }
 
-        /** A number from 0 to less than 1. */
         synchronized double nextRandom() {
             return random.nextDouble();
         }
@@ -43,7 +41,7 @@ final class ActiveRule {
         }
     }
 
-    /** @param number the place of the rule in its plan */
+    /** @param number the rule's index in its plan */
     ActiveRule(FaultRule rule, long seed, int number) {
         this.rule = rule;
         this.seed = seed;
@@ -59,7 +57,7 @@ final class ActiveRule {
                 Direction.of(message), key -> new OneDirection(Objects.hash(seed, number, key.from(), key.to())));
     }
 
-    /** Whether a message gets this rule's fault. */
+    /** Returns whether to apply the fault to a message, and updates the counters. */
     boolean hit(RoutedMessage message, String type, Lane lane) {
         if (!rule.isFor(message, type, lane)) {
             return false;
@@ -69,19 +67,19 @@ final class ActiveRule {
                 && applied.getAndUpdate(done -> Math.min(done + 1, rule.limit())) < rule.limit();
     }
 
-    /** How long to delay a message. */
+    /** Returns the configured delay plus random jitter. */
     long delayNanos(RoutedMessage message) {
         return rule.delay().toNanos()
                 + (long) (rule.jitter().toNanos() * of(message).nextRandom());
     }
 
-    /** How long a message has to wait so that its direction has no more bytes per second than allowed. */
+    /** Reserves bandwidth for a message and returns how long the message must wait. */
     long throttleNanos(RoutedMessage message) {
         double seconds = (double) message.message().getSerializedSize() / rule.bytesPerSecond();
         return of(message).reserve(System.nanoTime(), (long) (seconds * TimeUnit.SECONDS.toNanos(1)));
     }
 
-    /** A message was dropped because too many are delayed. */
+    /** Counts a message that was dropped because the delay queue is full. */
     void overflowed() {
         overflowed.increment();
     }

@@ -12,12 +12,12 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps messages until their time has come. Bounded in number and in bytes. Any thread. */
+/** A delay queue for messages, bounded by count and by size. Thread-safe. */
 final class DelayedMessages implements AutoCloseable {
-    /** What a leader sends in seconds. */
+    /** Enough for a few seconds of a leader's traffic. */
     static final int MAX_MESSAGES = 10_000;
 
-    /** Of the heap, which decoded messages take. */
+    /** Limit on the heap size of the decoded messages. */
     static final long MAX_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 4);
 
     private static final Logger LOG = LoggerFactory.getLogger(DelayedMessages.class);
@@ -31,10 +31,10 @@ final class DelayedMessages implements AutoCloseable {
     });
 
     /**
-     * Keeps a message.
+     * Schedules a message to be sent after a delay.
      *
-     * @param later sends it. The message takes capacity until the stage is completed
-     * @return false if there is no capacity
+     * @param later sends the message, which counts against the limits until the returned stage completes
+     * @return false if the queue is full or closed
      */
     boolean keep(Message message, long nanos, Supplier<CompletionStage<Void>> later) {
         long size = DecodedSize.heapBytes(message);

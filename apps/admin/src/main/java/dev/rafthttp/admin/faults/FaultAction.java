@@ -2,22 +2,22 @@ package dev.rafthttp.admin.faults;
 
 import java.util.Locale;
 
-/** What is done to a message. */
+/** The fault to inject into a matching message. */
 enum FaultAction {
-    /** The message is lost. Its sender takes it for sent. */
+    /** Drops the message without notifying the sender. */
     DROP,
-    /** The message is sent later. Others overtake it. */
+    /** Delays the message, allowing later messages to overtake it. */
     DELAY,
-    /** The message is sent twice. */
+    /** Sends the message twice. */
     DUPLICATE,
-    /** The message is sent after the next one of its direction. */
+    /** Sends the message after the next one in the same direction. */
     REORDER,
-    /** The message is lost, and the stream that would carry it is closed. */
+    /** Drops the message and closes the stream that would have carried it. */
     CUT,
-    /** The message waits until the messages before it have had their time. The stream that brings them is backpressured. */
+    /** Limits the bandwidth by applying backpressure to the inbound stream. */
     THROTTLE;
 
-    /** The name in JSON. */
+    /** Returns the name used in JSON. */
     String label() {
         return name().toLowerCase(Locale.ROOT);
     }

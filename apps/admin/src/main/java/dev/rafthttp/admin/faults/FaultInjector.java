@@ -16,19 +16,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Makes the faults of a plan in whole messages, before they are encoded. The first rule that hits a message decides about it.
- * Any thread. No method blocks.
+ * Injects faults into messages before they are encoded. The first rule that fires determines the fault. Thread-safe and
+ * non-blocking.
  */
 public final class FaultInjector implements AutoCloseable {
-    /** The reason under which a message counts as dropped that is lost on purpose. */
+    /** Drop reason for intentionally dropped messages. */
     static final String LOST = "fault";
 
-    /** The reason of messages for which there is no capacity while they are delayed. */
+    /** Drop reason for messages that overflow the delay queue. */
     static final String FULL = "fault_delay_full";
 
     private final DelayedMessages delayed = new DelayedMessages();
 
-    /** Messages that wait until another one of their direction and group has been sent. */
+    /** Reordered messages, each held until the next message with the same direction and group is sent. */
     private final Map<Sequence, Waiting> waiting = new ConcurrentHashMap<>();
 
     private volatile Active active = Active.NONE;
@@ -61,15 +61,15 @@ public final class FaultInjector implements AutoCloseable {
         }
     }
 
-    /** What {@code GET /v1/faults} returns. */
+    /** The response body of {@code GET /v1/faults}. */
     record Document(long seed, List<RuleDocument> rules) {}
 
     /**
-     * Adds rules after the others, whose counts go on.
+     * Appends rules without resetting the counters of existing rules.
      *
-     * @param plan as the body of {@code PUT /v1/faults}. Its seed is that of the new rules
-     * @param names finds members by their names
-     * @throws IllegalArgumentException naming every error, with the value and what is expected
+     * @param plan a plan in the format of {@code PUT /v1/faults}; its seed applies only to the new rules
+     * @param names resolves member names
+     * @throws IllegalArgumentException if the plan is invalid; the message lists all errors
      */
     public synchronized void add(JsonObject plan, Function<String, Optional<MemberId>> names) {
         active = active.with(FaultPlan.parse(plan, names));
@@ -80,7 +80,7 @@ public final class FaultInjector implements AutoCloseable {
         set(FaultPlan.NONE);
     }
 
-    /** Replaces all rules. Messages that are delayed already stay delayed. */
+    /** Replaces all rules. Messages that are already delayed are unaffected. */
     synchronized void set(FaultPlan plan) {
         active = Active.NONE.with(plan);
     }
@@ -92,19 +92,19 @@ public final class FaultInjector implements AutoCloseable {
     }
 
     /**
-     * Sends a message on, with a fault or without.
+     * Forwards a message, injecting a fault if a rule fires.
      *
-     * @return is completed when the next message of the same stream may come
+     * @return a stage that completes when the stream may deliver its next message
      */
     public CompletionStage<Void> pass(RoutedMessage routed, MessagePath path) {
         return fault(routed, routed.lane(), path).orElseGet(() -> send(routed, path));
     }
 
     /**
-     * Makes a fault in a message, if a rule hits it.
+     * Injects a fault if a rule fires for the message.
      *
-     * @param lane the lane on which the message came
-     * @return empty if no rule hits it. The caller then sends it on
+     * @param lane the lane on which the message arrived
+     * @return empty if no rule fired, in which case the caller must forward the message
      */
     public Optional<CompletionStage<Void>> fault(RoutedMessage routed, Lane lane, MessagePath path) {
         List<ActiveRule> rules = active.rules();
@@ -121,9 +121,9 @@ public final class FaultInjector implements AutoCloseable {
     }
 
     /**
-     * Whether a snapshot with its data is lost. Other faults are not made in snapshot data.
+     * Returns whether a rule drops a snapshot transfer. Only drop and cut rules apply to snapshot data.
      *
-     * @param path is told that it is dropped
+     * @param path notified if the snapshot is dropped
      */
     public boolean loses(RoutedMessage snapshot, MessagePath path) {
         String type = MessageText.type(snapshot.message());
@@ -172,7 +172,7 @@ public final class FaultInjector implements AutoCloseable {
         Sequence sequence = Sequence.of(routed);
         Waiting one = new Waiting(routed, path);
         if (waiting.putIfAbsent(sequence, one) != null) {
-            // It is the next one, for which the other waits.
+            // Another message is already held, so this one overtakes it.
             return send(routed, path);
         }
         boolean isKept = delayed.keep(
@@ -188,7 +188,7 @@ public final class FaultInjector implements AutoCloseable {
     private CompletionStage<Void> throttle(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         boolean isKept = delayed.keep(routed.message(), rule.throttleNanos(routed), () -> {
-            // Also after a failure, or the stream would be backpressured for ever.
+            // Complete before sending, so that a failed send cannot stall the stream forever.
             var ignored = sent.complete(null);
             return send(routed, path);
         });
@@ -205,7 +205,7 @@ public final class FaultInjector implements AutoCloseable {
         return sent;
     }
 
-    /** A message without a fault has been sent. Sends the one that had to wait for it. */
+    /** Records that a message was forwarded, and releases the reordered message that was waiting for it, if any. */
     public void passed(RoutedMessage routed) {
         Waiting overtaken = waiting.remove(Sequence.of(routed));
         if (overtaken != null) {

@@ -22,14 +22,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The rules in their order, and the seed for chance: {@code {"seed": 1, "rules": [{…}, …]}}.
+ * An ordered list of fault rules with a random seed: {@code {"seed": 1, "rules": [{…}, …]}}.
  *
- * @param seed the same messages get the same faults from the same seed
+ * @param seed makes the faults reproducible for the same sequence of messages
  */
 record FaultPlan(long seed, List<FaultRule> rules) {
     static final FaultPlan NONE = new FaultPlan(0, List.of());
 
-    /** More rules would be an error, and each costs time for every message. */
+    /** Bounds the per-message cost of evaluating rules. */
     private static final int MAX_RULES = 100;
 
     private static final Duration DEFAULT_DELAY = Duration.ofMillis(100);
@@ -39,10 +39,10 @@ record FaultPlan(long seed, List<FaultRule> rules) {
     private static final Duration MAX_DELAY = Duration.ofHours(1);
 
     /**
-     * Reads a plan.
+     * Parses a plan.
      *
-     * @param names finds members by their names
-     * @throws IllegalArgumentException naming every error, with the value and what is expected
+     * @param names resolves member names
+     * @throws IllegalArgumentException if the plan is invalid; the message lists all errors
      */
     static FaultPlan parse(JsonObject json, Function<String, Optional<MemberId>> names) {
         JsonFields plan = new JsonFields(json).only("rules", "seed");

@@ -8,18 +8,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Which messages get a fault, and which one.
+ * A message filter and the fault to inject into matching messages.
  *
- * @param from the sender; empty for any
- * @param to the receiver; empty for any
- * @param group the group, or 0 for the messages of none; empty for all
- * @param types the types of the messages by name; empty for all
- * @param lane the lane on which the messages come; empty for any
- * @param probability of each of these messages, from 0 to 1
- * @param delay of {@link FaultAction#DELAY}; of {@link FaultAction#REORDER}, how long to wait for another message
- * @param jitter up to this much is added to the delay
- * @param bytesPerSecond of {@link FaultAction#THROTTLE}, for each direction by itself
- * @param limit after so many messages the rule does nothing more
+ * @param from the sender, or empty to match any
+ * @param to the receiver, or empty to match any
+ * @param group the group, 0 for ungrouped messages, or empty to match any
+ * @param types the message type names, or empty to match any
+ * @param lane the inbound lane, or empty to match any
+ * @param probability the probability that the rule fires for a matching message, from 0 to 1
+ * @param delay the delay for {@link FaultAction#DELAY}, or the maximum hold time for {@link FaultAction#REORDER}
+ * @param jitter the maximum random addition to the delay
+ * @param bytesPerSecond the per-direction rate for {@link FaultAction#THROTTLE}
+ * @param limit the maximum number of times that the rule fires
  */
 record FaultRule(
         Optional<MemberId> from,

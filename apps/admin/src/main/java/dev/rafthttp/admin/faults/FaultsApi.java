@@ -13,24 +13,22 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** {@code GET}, {@code PUT} and {@code DELETE /v1/faults}. Any thread. */
+/** Serves {@code GET}, {@code PUT} and {@code DELETE /v1/faults}. Thread-safe. */
 public final class FaultsApi {
-    /** The path in the API. */
     public static final String PATH = "/v1/faults";
 
     private final Optional<FaultInjector> faults;
     private final Function<String, Optional<MemberId>> names;
 
     /**
-     * @param faults empty if faults are not enabled
-     * @param names finds members by their names
+     * @param faults the injector, or empty if fault injection is disabled
+     * @param names resolves member names
      */
     public FaultsApi(Optional<FaultInjector> faults, Function<String, Optional<MemberId>> names) {
         this.faults = faults;
         this.names = names;
     }
 
-    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT", "DELETE")) {
             return;

@@ -3,14 +3,14 @@ package dev.rafthttp.admin.faults;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 
-/** Where a message goes after fault injection. Any thread. No method blocks. */
+/** The downstream side of the fault injector. Implementations must be thread-safe and non-blocking. */
 public interface MessagePath {
-    /** Sends a message on. The stage is completed when there is capacity for the next one. */
+    /** Forwards a message. The returned stage completes when there is capacity for the next one. */
     CompletionStage<Void> send(Message message);
 
-    /** Closes the stream that would carry a message. */
+    /** Closes the stream that would carry the message. */
     void cut(Message message);
 
-    /** A message is lost on purpose, or because too many are delayed. */
+    /** Records a message that was dropped by a rule or because the delay queue is full. */
     void dropped(Message message, String reason);
 }

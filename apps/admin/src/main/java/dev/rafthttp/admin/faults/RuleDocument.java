@@ -7,11 +7,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A rule in JSON, with what it has done.
+ * The JSON representation of a rule and its counters.
  *
- * @param matched messages for which the rule is
- * @param applied messages that got its fault
- * @param overflowed messages that were dropped instead, because too many were delayed
+ * @param matched the number of messages that matched the filter
+ * @param applied the number of messages for which the rule fired
+ * @param overflowed the number of messages dropped because the delay queue was full
  */
 record RuleDocument(
         Optional<MemberId> from,

@@ -1,4 +1,4 @@
-/** Faults that a sidecar or relay makes on purpose in the messages that pass. */
+/** Fault injection for messages that pass through a sidecar or relay. */
 @NullMarked
 package dev.rafthttp.admin.faults;
 

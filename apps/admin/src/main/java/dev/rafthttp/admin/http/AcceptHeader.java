@@ -11,11 +11,11 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Chooses the media type of a response by the request's {@code Accept} header, by section 12.5.1 of RFC 9110. */
+/** Negotiates the response media type from the {@code Accept} header (RFC 9110, section 12.5.1). */
 public final class AcceptHeader {
     private static final Pattern QUALITY = Pattern.compile(";\\s*q\\s*=\\s*([01](\\.[0-9]{0,3})?)\\s*(;|$)");
 
-    /** How precisely a range of the header names a type: all types, all types of one kind, or exactly this type. */
+    /** Media range specificity, in ascending order: full wildcard, subtype wildcard, exact match. */
     private static final int ANY = 1;
 
     private static final int OF_KIND = 2;
@@ -23,7 +23,7 @@ public final class AcceptHeader {
 
     private AcceptHeader() {}
 
-    /** Chooses as {@link #of} does, and responds with 406 if the result is empty. */
+    /** Selects a media type like {@link #of}, and responds with 406 if none is acceptable. */
     public static Optional<String> negotiate(Request request, Response response, Callback callback, String... offered) {
         Optional<String> type = of(request, offered);
         if (type.isEmpty()) {
@@ -35,8 +35,8 @@ public final class AcceptHeader {
     }
 
     /**
-     * Chooses one of the offered media types; empty if the request accepts none. A request without the header accepts
-     * all, and gets the first. A request whose header is not a valid list accepts none.
+     * Returns the best offered media type, or the first if the header is absent. Returns empty if no type is acceptable
+     * or the header is malformed.
      */
     static Optional<String> of(Request request, String... offered) {
         List<String> ranges;
@@ -60,7 +60,7 @@ public final class AcceptHeader {
         return best;
     }
 
-    /** The quality of the range that names the type most precisely; 0 if no range names it. */
+    /** Returns the quality value of the most specific matching range, or 0 if none matches. */
     private static double quality(String type, List<String> ranges) {
         String kind = type.substring(0, type.indexOf('/')) + "/*";
         int most = 0;

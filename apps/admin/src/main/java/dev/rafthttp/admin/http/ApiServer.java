@@ -28,26 +28,29 @@ import org.eclipse.jetty.util.HostPort;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Jetty server of an HTTP API. Started once, by one thread, which also closes it. */
+/** The Jetty server for the HTTP API. Must be started once and closed by the same thread. */
 public final class ApiServer implements AutoCloseable {
-    /** The longest path of a Unix socket's directory: the socket is made in it as {@code .xyz/s}, before it gets its name. */
+    /**
+     * Maximum path length of a Unix socket's parent directory. The socket is first bound there as {@code .xyz/s} and
+     * then renamed.
+     */
     public static final int MAX_UNIX_FOLDER_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
 
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
 
-    /** How many threads of the pool may handle requests at once, so that the API cannot starve a transport. */
+    /** Limits concurrent request handling, so that the API cannot starve a transport that shares the pool. */
     private static final int REQUEST_THREADS = 16;
 
-    /** As much as Jetty's buffer pool keeps; a larger buffer would be allocated, and zeroed, for every read. */
+    /** The largest size that Jetty pools. A larger buffer would be allocated and zeroed for every read. */
     private static final int INPUT_BUFFER_BYTES = 64 << 10;
 
     /**
-     * What waits in the system for a client that does not read. Linux would let it grow to megabytes for each, and all of it is
-     * made at once. On one machine more is not faster.
+     * Bounds the data generated and buffered for a stalled client. Linux would grow the buffer to megabytes per
+     * connection, which does not improve throughput on loopback.
      */
     private static final int SEND_BUFFER_BYTES = 256 << 10;
 
-    /** How long clients that already have their responses may take to send the rest of a body, when the server closes. */
+    /** How long {@link #close} waits for clients that are still sending a request body after receiving the response. */
     private static final Duration LAST_BYTES = Duration.ofSeconds(1);
 
     private final URI listen;
@@ -59,20 +62,20 @@ public final class ApiServer implements AutoCloseable {
     private boolean isBound;
 
     /**
-     * Prepares a server; nothing listens before {@link #start}.
+     * Creates a server without binding it.
      *
      * @param listen {@code http(s)://HOST:PORT} or {@code unix:/PATH}
-     * @param token what requests must have, unless they ask for the health; empty: nothing
-     * @param tls for {@code https}: certificate and key, which are read again when they change
+     * @param token the bearer token required for all requests except health checks, or empty to disable authentication
+     * @param tls the certificate and key for {@code https}; reloaded when the files change
      */
     public ApiServer(URI listen, Optional<TokenFile> token, Optional<PeerTls> tls, Handler api) {
         this(listen, token, tls, api, ApiSettings.MAX_CONNECTIONS, ServiceThreads.named("api"));
     }
 
     /**
-     * As above.
+     * Creates a server with a custom connection limit and threads.
      *
-     * @param connections how many may be in use by those who may use the API. Unauthenticated clients may have half as many
+     * @param connections the limit for authenticated connections; the limit for unauthenticated ones is half of it
      */
     public ApiServer(
             URI listen,
@@ -100,7 +103,7 @@ public final class ApiServer implements AutoCloseable {
         return SidecarAddress.UNIX.equals(listen.getScheme());
     }
 
-    /** @param lastBytes how long requests may go on when it is closed */
+    /** @param lastBytes how long {@link #close} waits for in-flight requests */
     public ApiServer(URI listen, Handler api, Duration lastBytes) {
         this(
                 listen,
@@ -133,7 +136,7 @@ public final class ApiServer implements AutoCloseable {
         http.setInputBufferSize(INPUT_BUFFER_BYTES);
         HttpConnectionFactory http1 = new HttpConnectionFactory(http);
         if (isUnix(listen)) {
-            // Jetty takes a missing Host from the address, and a Unix socket's address has none.
+            // Jetty derives a missing Host header from the local address, but a Unix socket address has no host.
             http.setServerAuthority(new HostPort("localhost"));
         }
         socketFile = isUnix(listen) ? Optional.of(new UnixSocketFile(Path.of(listen.getPath()))) : Optional.empty();
@@ -145,19 +148,16 @@ public final class ApiServer implements AutoCloseable {
         tls.map(ApiTls::new).ifPresent(files -> files.addTo(connector));
     }
 
-    /**
-     * Whether a socket can be made in a directory: the directory exists, and its path is short enough for {@link
-     * UnixSocketFile}.
-     */
+    /** Returns whether the directory exists and its path is short enough for a {@link UnixSocketFile}. */
     public static boolean takesSocket(Path folder) {
         return Files.isDirectory(folder)
                 && folder.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_UNIX_FOLDER_BYTES;
     }
 
     /**
-     * Takes the address, and handles no request yet.
+     * Binds the listen address. Requests are not served until {@link #start} is called.
      *
-     * @throws CannotListenException if the address cannot be taken
+     * @throws CannotListenException if the address cannot be bound
      */
     public void bind() {
         try {
@@ -174,9 +174,9 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Begins to handle requests; listens, if it did not.
+     * Starts serving requests, binding the address first if necessary.
      *
-     * @throws CannotListenException if the address cannot be taken
+     * @throws CannotListenException if the address cannot be bound
      */
     public void start() {
         if (!isBound) {
@@ -190,8 +190,8 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Ends the requests under way. Clients that have their response and still send get a moment to end: the reset of their connections
-     * could destroy the response.
+     * Stops the server after briefly waiting for in-flight requests. Closing immediately could reset the connection of
+     * a client that is still sending, and the client would lose its response.
      */
     @Override
     public void close() {
@@ -220,7 +220,7 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    /** Runs a task later, which must not block. While the server does not run, the task is dropped. */
+    /** Schedules a non-blocking task. The task is discarded if the server is not running. */
     public void schedule(Runnable task, long delayMillis) {
         jetty.getScheduler().schedule(task, delayMillis, TimeUnit.MILLISECONDS);
     }

@@ -13,7 +13,10 @@ import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/** The TLS of an {@link ApiServer}. While the server runs, new connections follow changes of the files. */
+/**
+ * TLS support for an {@link ApiServer}. Reloads the certificate files when they change; updates apply to new
+ * connections.
+ */
 final class ApiTls extends SslContextFactory.Server implements SslHandshakeListener {
     private final RateLimitedLogger log = new RateLimitedLogger(ApiTls.class);
     private final PeerTls files;
@@ -25,10 +28,10 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
         setIncludeProtocols(files.minVersion().enabledProtocols());
     }
 
-    /** Puts TLS around the protocol of a connector that is not started yet. */
+    /** Adds TLS to a connector. Must be called before the connector starts. */
     void addTo(AbstractConnector connector) {
         SslConnectionFactory factory = new SslConnectionFactory(this, connector.getDefaultProtocol());
-        // It would compare our certificate with the request's host, which the client has already done.
+        // Skip Jetty's SNI host check: the client has already verified the certificate against the host name.
         factory.setEnsureSecureRequestCustomizer(false);
         connector.addFirstConnectionFactory(factory);
         connector.addBean(this, false);

@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The token that a request must have, as {@code Authorization: Bearer TOKEN}. It is never printed. */
+/** The token required in the {@code Authorization: Bearer} header. Its value is never logged. */
 final class ApiToken {
     private static final Logger LOG = LoggerFactory.getLogger(ApiToken.class);
 
     private static final String SCHEME = "Bearer ";
 
     /**
-     * Permissions with which other users could read the token, or write their own. The group may read the file, because
-     * Kubernetes gives secrets to pods in this way.
+     * Permissions that would let other users read or replace the token. Group read access is allowed because Kubernetes
+     * mounts secrets that way.
      */
     private static final Set<PosixFilePermission> TOO_WIDE =
             Set.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE);
@@ -34,8 +34,8 @@ final class ApiToken {
     }
 
     /**
-     * Logs a warning if users other than the file's owner and group may read the file, or if users other than its owner
-     * may write it. Does nothing where files have no POSIX permissions. Follows symbolic links.
+     * Logs a warning if the token file is world-readable, or writable by anyone but its owner. Follows symbolic links,
+     * and skips file systems without POSIX permissions.
      */
     void warnIfOthersMayUseItsFile() {
         Path file = token.path();
@@ -55,7 +55,7 @@ final class ApiToken {
         }
     }
 
-    /** Whether a header has this token. The comparison takes the same time however much of the token is right. */
+    /** Returns whether the header contains the token, using a constant-time comparison. */
     boolean isCarriedBy(@Nullable String authorization) {
         return authorization != null
                 && authorization.regionMatches(true, 0, SCHEME, 0, SCHEME.length())

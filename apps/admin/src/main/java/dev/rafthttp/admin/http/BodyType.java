@@ -9,16 +9,16 @@ import org.eclipse.jetty.http.MimeTypes;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and checks the headers that describe a body: {@code Content-Type} and {@code Content-Encoding}. */
+/** Validates the {@code Content-Type} and {@code Content-Encoding} request headers. */
 public final class BodyType {
     private BodyType() {}
 
     /**
-     * Checks that a body has one of the accepted types, and is not encoded.
+     * Checks that the request body has a supported media type and no content encoding.
      *
-     * @param taken the accepted media types, at least one. A body without a {@code Content-Type} counts as the first
-     * @return the type of the body
-     * @throws RejectedRequestException if the type is another one. It names the type and the accepted ones
+     * @param taken the supported media types; the first is the default if {@code Content-Type} is absent
+     * @return the media type of the body
+     * @throws RejectedRequestException if the media type or encoding is unsupported
      */
     public static String check(Request request, String... taken) {
         String expected = String.join(" or ", taken);
@@ -42,7 +42,7 @@ public final class BodyType {
         return bare;
     }
 
-    /** The encoding of a body; empty if it is not encoded. */
+    /** Returns the content encoding, or empty for the identity encoding. */
     public static Optional<String> encoding(Request request) {
         return request.getHeaders().getFields(HttpHeader.CONTENT_ENCODING).stream()
                 .map(HttpField::getValue)

@@ -7,7 +7,7 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.util.List;
 
-/** This process cannot listen at a URL, mostly because another process already does. */
+/** Thrown when a listen URL cannot be bound, usually because the address is in use. */
 public final class CannotListenException extends CannotRunException {
     private final transient List<URI> urls;
 
@@ -16,13 +16,13 @@ public final class CannotListenException extends CannotRunException {
         urls = List.of(url);
     }
 
-    /** @param cause the transport's failure, whose message names the address */
+    /** @param cause the transport's bind failure, whose message includes the address */
     public CannotListenException(List<URI> urls, UncheckedIOException cause) {
         super(String.valueOf(cause.getMessage()), cause);
         this.urls = urls;
     }
 
-    /** The URLs of which one could not be bound. */
+    /** Returns the listen URLs, at least one of which failed to bind. */
     public List<URI> urls() {
         return urls;
     }

@@ -17,21 +17,21 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the connections of an API. A connection is unauthenticated until one of its requests has passed the guards
- * and reached this handler. When there are too many of those, the oldest is closed; Jetty's own limit would stop
- * accepting instead, so that anybody could lock the node out.
+ * Limits the number of API connections. A connection counts as unauthenticated until one of its requests passes the
+ * guards and reaches this handler. When there are too many unauthenticated connections, the oldest is closed. Jetty's
+ * own limit stops accepting instead, which would let any client lock out the node.
  *
- * <p>Thread-safe. Its lock is not held while a connection is closed.
+ * <p>Thread-safe. Connections are closed without holding the lock.
  */
 final class ConnectionQuota extends Handler.Wrapper implements Connection.Listener {
     private final RateLimitedLogger log = new RateLimitedLogger(ConnectionQuota.class);
     private final int max;
 
-    // Guarded by this. The keys are Jetty's HTTP connections, which exist from before the TLS handshake.
+    // Guarded by this. The keys are Jetty's HTTP connections, which are created before the TLS handshake.
     private final Set<Connection> unauthenticated = new LinkedHashSet<>();
     private final Map<Connection, Integer> requestsInProgress = new HashMap<>();
 
-    /** @param max authenticated connections; there may be half as many unauthenticated ones */
+    /** @param max the limit for authenticated connections; the limit for unauthenticated ones is half of it */
     ConnectionQuota(int max, Handler api) {
         super(api);
         this.max = max;
@@ -44,7 +44,7 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
         }
     }
 
-    /** Returns the connection that has to make room, if any. */
+    /** Registers a new connection and returns the connection to evict, if any. */
     private synchronized @Nullable Connection add(Connection connection) {
         unauthenticated.add(connection);
         if (unauthenticated.size() <= Math.max(1, max / 2)) {
@@ -63,7 +63,7 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        // A request that needs no token authenticates nobody.
+        // Requests to public paths do not authenticate the connection.
         if (TokenGuard.isPublic(request) || admit(request)) {
             return super.handle(request, response, callback);
         }
@@ -77,7 +77,7 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
         return true;
     }
 
-    /** Counts a request, closing an idle connection if that makes room for it. False if all are busy. */
+    /** Admits a request, evicting an idle connection if necessary. Returns false if all connections are busy. */
     private boolean admit(Request request) {
         Connection connection = request.getConnectionMetaData().getConnection();
         Connection idle = null;
@@ -118,7 +118,7 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
         }
         EndPoint socket = connection.getEndPoint();
         log.warn("closed the API connection from {}: {}", socket.getRemoteSocketAddress(), reason);
-        // The socket itself: a TLS endpoint would first try to send its closing alert.
+        // Close the raw socket, because a TLS endpoint would first try to send close_notify.
         (socket instanceof EndPoint.Wrapper tls ? tls.unwrap() : socket).close();
     }
 }

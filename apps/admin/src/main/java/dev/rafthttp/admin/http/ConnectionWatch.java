@@ -10,13 +10,13 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Notices when a client closes its connection while nothing is being written to it. Otherwise, the next messages would
- * be written to a dead connection, instead of waiting for the next reader. Jetty itself notices only when it writes.
+ * Detects that a client has closed its connection while the response is idle. Jetty detects this only on the next
+ * write, which would lose messages that should be queued for the next reader.
  *
- * <p>Only one party at a time can wait for bytes of a connection, and Jetty does so after the exchange. The watch must
- * therefore be stopped before the exchange is completed.
+ * <p>An endpoint allows only one read interest at a time, and Jetty registers its own after the exchange. The watch
+ * must therefore be stopped before the exchange completes.
  *
- * <p>Any thread. Guarded by its own lock, which is not held while {@link #gone} is called.
+ * <p>Thread-safe. {@link #gone} is invoked without holding the lock.
  */
 public final class ConnectionWatch implements Callback {
     private static final int ANY_BYTES = 1 << 10;
@@ -29,13 +29,13 @@ public final class ConnectionWatch implements Callback {
     private boolean started;
     private boolean stopped;
 
-    /** @param gone called once, when the client has closed the connection. Must not block */
+    /** @param gone called once when the client closes the connection; must not block */
     public ConnectionWatch(EndPoint connection, Runnable gone) {
         this.connection = connection;
         this.gone = gone;
     }
 
-    /** Begins to watch, unless the watch has already been stopped. The connection must end with its request. */
+    /** Starts watching, unless already stopped. The connection must not be reused for another request. */
     public synchronized void start() {
         if (!stopped) {
             started = true;
@@ -45,7 +45,7 @@ public final class ConnectionWatch implements Callback {
         }
     }
 
-    /** Gives the connection back to Jetty. To be called before the exchange is completed. */
+    /** Returns control of the connection to Jetty. Must be called before the exchange completes. */
     public synchronized void stop() {
         if (stopped) {
             return;
@@ -54,7 +54,7 @@ public final class ConnectionWatch implements Callback {
         if (started) {
             connection.setIdleTimeout(idleMillis);
             if (connection instanceof AbstractEndPoint watched) {
-                // Withdraws the interest. Jetty offers no other way.
+                // Failing the fill interest is the only way to cancel it.
                 boolean ignored = watched.getFillInterest().onFail(new CancellationException("the exchange is over"));
             }
         }
@@ -67,7 +67,7 @@ public final class ConnectionWatch implements Callback {
         }
     }
 
-    /** Whether the client has closed the connection; if not, continues to watch. */
+    /** Returns whether the client has closed the connection, and re-registers the read interest otherwise. */
     private synchronized boolean hasHungUp() {
         if (stopped) {
             return false;
@@ -84,7 +84,7 @@ public final class ConnectionWatch implements Callback {
                 return false;
             }
         } catch (IOException e) {
-            // The client of a broken connection is gone too.
+            // Treat a read error as a disconnect.
             connection.close(e);
         }
         return true;
@@ -97,7 +97,7 @@ public final class ConnectionWatch implements Callback {
         }
     }
 
-    /** Whether the connection may still be alive, or is no longer watched. */
+    /** Returns whether the failure can be ignored because it is a timeout or the watch has stopped. */
     private synchronized boolean watchesOn(Throwable cause) {
         if (!stopped && cause instanceof TimeoutException) {
             connection.tryFillInterested(this);

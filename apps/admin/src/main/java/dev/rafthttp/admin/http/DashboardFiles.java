@@ -15,11 +15,11 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Responds to {@code GET /} with the dashboard that shows the cluster, and serves the dashboard's files below {@code
- * /dashboard/}. All other requests go to the API. Any thread.
+ * Serves the dashboard page at {@code /} and its assets under {@code /dashboard/}, and delegates all other requests to
+ * the API. Thread-safe.
  *
- * <p>The files are the same for everybody and hold nothing of this cluster, so they need no token. The dashboard itself asks
- * the user for the token, and sends it with its requests to the API.
+ * <p>The files are static and contain no cluster data, so they require no token. The dashboard prompts the user for the
+ * token and sends it with its API requests.
  */
 final class DashboardFiles extends Handler.Wrapper {
     private static final String OWN = "/dev/rafthttp/admin/dashboard/";
@@ -28,7 +28,7 @@ final class DashboardFiles extends Handler.Wrapper {
     private static final String SCRIPT = "text/javascript; charset=utf-8";
     private static final String STYLE = "text/css; charset=utf-8";
 
-    /** What a browser can ask for, and nothing else, so that no path leads out of the dashboard's directory. */
+    /** An explicit allowlist, which rules out path traversal. */
     private static final Map<String, File> FILES = Map.ofEntries(
             Map.entry("/", new File(OWN + "index.html", "text/html; charset=utf-8")),
             Map.entry("/dashboard/icon.svg", new File(OWN + "icon.svg", "image/svg+xml")),
@@ -48,14 +48,14 @@ final class DashboardFiles extends Handler.Wrapper {
             Map.entry("/dashboard/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
             Map.entry("/dashboard/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));
 
-    /** How the dashboard learns whether to ask for a token. Otherwise, its first request would be refused and logged. */
+    /** Indicates to the dashboard whether a token is required, which avoids a rejected and logged first request. */
     private static final String NO_TOKEN = "<meta name=\"token\" content=\"none\">";
 
     private static final String TOKEN = "<meta name=\"token\" content=\"needed\">";
 
     /**
-     * The dashboard runs only its own files, and talks only to the server that it came from. No other page can frame it. Text
-     * cannot become markup, even by accident, because the scripts may not use HTML in strings.
+     * Restricts the dashboard to same-origin scripts and requests, and forbids framing. Trusted Types prevent scripts
+     * from interpreting strings as HTML.
      */
     private static final HttpFields HEADERS = HttpFields.build()
             .put(
@@ -67,7 +67,7 @@ final class DashboardFiles extends Handler.Wrapper {
             .put("Referrer-Policy", "no-referrer")
             .put("Cross-Origin-Opener-Policy", "same-origin")
             .put("Cross-Origin-Resource-Policy", "same-origin")
-            // After an update of the server, an old script would ask for what is no longer there.
+            // A cached script could be incompatible with an upgraded server.
             .put(HttpHeader.CACHE_CONTROL, "no-store")
             .asImmutable();
 
@@ -86,7 +86,6 @@ final class DashboardFiles extends Handler.Wrapper {
         return Map.entry("/dashboard/" + script, new File(OWN + script, SCRIPT));
     }
 
-    /** @param needsToken whether the API needs a token */
     DashboardFiles(boolean needsToken, Handler api) {
         super(api);
         this.needsToken = needsToken;
@@ -112,7 +111,7 @@ final class DashboardFiles extends Handler.Wrapper {
         return true;
     }
 
-    /** Reads a file before it responds. */
+    /** The handler blocks while reading a resource. */
     @Override
     public InvocationType getInvocationType() {
         return InvocationType.BLOCKING;

@@ -17,15 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code GET /healthz}: fails while a thread of the transport is stuck, so that a supervisor restarts the process. Each second
- * every such thread gets a task. Ticks are counted instead of time, so that a pause of the whole process blames no thread. Any
- * thread.
+ * Serves {@code GET /healthz}, which fails while a transport thread is stuck so that a supervisor restarts the process.
+ * Submits a task to each monitored thread once per second. Counts ticks rather than elapsed time, so a process-wide
+ * pause is not mistaken for a stuck thread. Thread-safe.
  */
 public final class Health implements AutoCloseable {
-    /** The path in the API. */
     public static final String PATH = "/healthz";
 
-    /** Several election timeouts. The other members have given this one up by then. */
+    /** Several election timeouts, after which the other members consider this member dead. */
     static final int STUCK_TICKS = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(Health.class);
@@ -37,17 +36,17 @@ public final class Health implements AutoCloseable {
         return thread;
     });
 
-    /** How many tasks each thread has been given since it last ran one. */
+    /** Number of tasks submitted to each thread since it last ran one. */
     private final Map<String, Integer> pending = new ConcurrentHashMap<>();
 
     private volatile boolean draining;
 
-    /** @param threads by a description; asked at each tick, and must not block */
+    /** @param threads supplies the monitored threads, keyed by description; called on each tick and must not block */
     public Health(Supplier<Map<String, Executor>> threads) {
         this.threads = threads;
     }
 
-    /** Begins to watch. */
+    /** Starts the periodic checks. */
     public void start() {
         var unused = timer.scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
     }
@@ -60,7 +59,8 @@ public final class Health implements AutoCloseable {
             try {
                 thread.execute(() -> pending.remove(name));
             } catch (RuntimeException e) {
-                // An exception would end the ticks. The task stays pending, so a lasting failure shows as stuck.
+                // Propagating would cancel the timer. The task remains pending, so a persistent failure is reported as
+                // stuck.
                 LOG.debug("{} rejected a health check", name, e);
             }
         });
@@ -74,7 +74,7 @@ public final class Health implements AutoCloseable {
                 .toList();
     }
 
-    /** Makes the process report not ready from now on. */
+    /** Makes all subsequent readiness checks fail. */
     public void drain() {
         draining = true;
     }
@@ -82,7 +82,7 @@ public final class Health implements AutoCloseable {
     /**
      * Handles {@code GET /readyz}.
      *
-     * @param missing why the process is not ready, apart from a shutdown
+     * @param missing the reason why the service is not ready, if any, other than shutdown
      */
     public void handleReady(Request request, Response response, Callback callback, Optional<String> missing) {
         Optional<String> reason = draining ? Optional.of("shutting down") : missing;

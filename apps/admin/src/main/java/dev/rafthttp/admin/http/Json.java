@@ -12,14 +12,14 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
-/** Responds to requests with JSON. */
+/** Helpers for JSON responses. */
 public final class Json {
     private Json() {}
 
     /**
-     * Handles {@code GET} and {@code HEAD}, and refuses other methods.
+     * Responds to {@code GET} and {@code HEAD} with a document, and rejects other methods.
      *
-     * @param document a record that {@link Documents} can write
+     * @param document a record that {@link Documents} can serialize
      */
     public static void get(Request request, Response response, Callback callback, Object document) {
         if (isAllowed(request, response, callback, "GET", "HEAD")) {
@@ -27,26 +27,26 @@ public final class Json {
         }
     }
 
-    /** Responds with a document. */
+    /** Sends a document as a JSON response. */
     public static void respond(Response response, Callback callback, int status, Object document) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/json");
         Content.Sink.write(response, true, Documents.text(document), callback);
     }
 
-    /** The document {@code {"error": "…"}}. The message names the wrong value and what is expected. */
+    /** Returns the error body {@code {"error": message}}. */
     public static JsonObject errorOf(@Nullable String message) {
         JsonObject error = new JsonObject();
         error.addProperty("error", message);
         return error;
     }
 
-    /** Responds with an error. The request must have no body, or its body must have been read. */
+    /** Sends an error response. The request body, if any, must have been consumed. */
     public static void error(Response response, Callback callback, int status, @Nullable String message) {
         respond(response, callback, status, errorOf(message));
     }
 
-    /** The HTTP status for an exception with which a request failed. */
+    /** Maps an exception to an HTTP status code. */
     public static int statusOf(RuntimeException failure) {
         if (failure instanceof RejectedRequestException refused) {
             return refused.status();
@@ -59,7 +59,7 @@ public final class Json {
                 : HttpStatus.INTERNAL_SERVER_ERROR_500;
     }
 
-    /** Whether a request has one of these methods. If not, responds to it with 405. */
+    /** Returns whether the request uses one of the given methods, and responds with 405 otherwise. */
     public static boolean isAllowed(Request request, Response response, Callback callback, String... methods) {
         List<String> allowed = List.of(methods);
         if (allowed.contains(request.getMethod())) {
@@ -77,9 +77,9 @@ public final class Json {
     }
 
     /**
-     * Begins a response that lasts as long as its connection.
+     * Sets the status and headers of a streaming response.
      *
-     * @return false if the request is a HEAD, whose response has been sent
+     * @return false for a HEAD request, in which case the response is already complete
      */
     public static boolean begins(Request request, Response response, Callback callback, String type) {
         response.setStatus(HttpStatus.OK_200);

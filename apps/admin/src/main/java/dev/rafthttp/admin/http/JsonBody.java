@@ -12,9 +12,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/**
- * Reads a body that is a small JSON object. No thread waits while the body arrives. Belongs to the thread that reads.
- */
+/** Reads a small JSON object from a request body without blocking. Confined to the reading thread. */
 public final class JsonBody implements RequestBody.Sink {
     private static final int MAX_BYTES = 64 << 10;
 
@@ -35,10 +33,10 @@ public final class JsonBody implements RequestBody.Sink {
     }
 
     /**
-     * Reads the object and gives it to a handler, which responds to the request. Refuses the request if the body is not a
-     * JSON object, if it is above 64 KiB, or if the handler throws an exception that {@link Json#statusOf} knows.
+     * Parses the body and passes it to a handler, which must send the response. Rejects the request if the body is not
+     * a JSON object, exceeds 64 KiB, or the handler throws an exception that {@link Json#statusOf} maps.
      *
-     * @param expected describes the expected object, for errors
+     * @param expected a description of the expected object, for error messages
      */
     public static void read(
             Request request, Response response, Callback callback, String expected, Consumer<JsonObject> handler) {

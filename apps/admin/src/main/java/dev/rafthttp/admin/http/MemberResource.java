@@ -11,45 +11,45 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Handles a list of members, and {@code GET}, {@code PUT} and {@code DELETE} of {@code LIST/HEX}. */
+/** Base handler for a member collection, with {@code GET}, {@code PUT} and {@code DELETE} on {@code LIST/ID}. */
 public abstract class MemberResource extends Handler.Abstract {
     private final String list;
     private final String kind;
 
     /**
-     * @param list the path of the list
-     * @param kind what the list contains, for errors
+     * @param list the collection path
+     * @param kind the element name, for error messages
      */
     protected MemberResource(String list, String kind) {
         this.list = list;
         this.kind = kind;
     }
 
-    /** Handles a request for the whole list. */
+    /** Handles a request for the collection. */
     protected abstract void handleList(Request request, Response response, Callback callback);
 
-    /** Describes the expected body of a PUT, for errors. */
+    /** Describes the expected PUT body, for error messages. */
     protected abstract String form(MemberId id);
 
-    /** The document of a member; empty if there is none. */
+    /** Returns the member's JSON document, or empty if the member is unknown. */
     protected abstract Optional<?> find(MemberId id);
 
     /**
-     * Adds a member, or changes it.
+     * Adds or updates a member.
      *
-     * @param body the body of the request
-     * @return the document of the member
-     * @throws IllegalArgumentException if the body is wrong
+     * @param body the request body
+     * @return the member's JSON document
+     * @throws IllegalArgumentException if the body is invalid
      * @throws CannotListenException if a port is in use
-     * @throws CannotRunException if the change cannot be written to disk
+     * @throws CannotRunException if the change cannot be persisted
      */
     protected abstract Object put(MemberId id, JsonObject body);
 
     /**
-     * Removes a member. It need not be in the list, because other members may still know it.
+     * Removes a member. Unknown IDs are accepted, because other members may still know them.
      *
-     * @throws IllegalArgumentException if it cannot be removed
-     * @throws CannotRunException if the change cannot be written to disk
+     * @throws IllegalArgumentException if the member cannot be removed
+     * @throws CannotRunException if the change cannot be persisted
      */
     protected abstract void remove(MemberId id);
 

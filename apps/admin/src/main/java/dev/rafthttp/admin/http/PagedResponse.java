@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A response that lasts as long as its reader is connected. After each signal, it asks for one page and writes it.
- * While a page is being written, it does not ask for the next, so a slow reader takes no memory here.
+ * A streaming response that stays open until the client disconnects. Each signal causes one page to be fetched and
+ * written. The next page is fetched only after the previous write completes, so nothing is buffered here for a slow
+ * client.
  *
- * <p>Any thread may signal and end it. One of the server's threads at a time makes pages.
+ * <p>{@link #signal} and {@link #end} are thread-safe. Pages are fetched by one server thread at a time.
  */
 public final class PagedResponse extends IteratingCallback {
     private static final Logger LOG = LoggerFactory.getLogger(PagedResponse.class);
@@ -34,22 +35,24 @@ public final class PagedResponse extends IteratingCallback {
     private final AtomicBoolean signalled = new AtomicBoolean();
     private volatile boolean closed;
 
-    /** Whether the page maker has come since the last page. The first page needs no signal. */
+    /**
+     * Whether the page executor has run since the last page. Initially true, because the first page needs no signal.
+     */
     private volatile boolean isTurn = true;
 
-    // Belong to the thread that writes.
+    // Confined to the writing thread.
     private boolean begun;
     private boolean ended;
 
-    /** The content of the response. */
+    /** Supplies the response content. */
     public interface Pages {
-        /** Everything that is new since the last call; empty if there is nothing new. */
+        /** Returns the content added since the last call, or an empty array. */
         byte[] next();
     }
 
     /**
-     * @param pageMaker runs what makes the next page, soon after each {@link #signal}. Must not do so within the signal
-     * @param atEnd called once with this object, after the response has ended. Must not block
+     * @param pageMaker fetches the next page after each {@link #signal}; must not run tasks inline
+     * @param atEnd called once after the response completes; must not block
      */
     public PagedResponse(
             Request request,
@@ -66,30 +69,30 @@ public final class PagedResponse extends IteratingCallback {
         this.executor = request.getComponents().getExecutor();
         this.pageMaker = pageMaker;
         this.atEnd = atEnd;
-        // Nothing new may come for hours, so there is no idle timeout.
+        // The stream may be idle for hours, so ignore idle timeouts.
         request.addIdleTimeoutListener(ignored -> false);
-        // The connection ends with the response, so no further request is read from it.
+        // ConnectionWatch consumes inbound bytes, so the connection cannot be reused.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
     }
 
-    /** Sends the headers of the response, and the first page if there is one. */
+    /** Sends the response headers and the first page, if any. */
     public void open() {
         iterate();
         try {
             watch.start();
         } catch (RuntimeException | Error e) {
-            // Ends the response, and tells those that know of it.
+            // Fails the response and runs the completion callbacks.
             boolean ignored = abort(e);
         }
     }
 
-    /** There is something new. Wakes a thread, unless one has already been woken for this response. */
+    /** Signals that new content is available. Schedules a write unless one is already pending. */
     public void signal() {
         if (signalled.compareAndSet(false, true)) {
             try {
                 pageMaker.execute(this::takeTurn);
             } catch (RuntimeException | Error e) {
-                // Without a thread that is woken, no later signal would wake one either.
+                // Write inline. Otherwise the flag would remain set and suppress all later signals.
                 LOG.debug("no thread is free, so the thread that signals writes", e);
                 takeTurn();
             }
@@ -101,7 +104,7 @@ public final class PagedResponse extends IteratingCallback {
         iterate();
     }
 
-    /** Ends the response after the page that is being written. */
+    /** Completes the response after the current page. */
     public void end() {
         closed = true;
         executor.execute(this::iterate);
@@ -124,13 +127,12 @@ public final class PagedResponse extends IteratingCallback {
             return Action.SUCCEEDED;
         }
         if (!isTurn && !closed) {
-            // What has come since the last page has signalled. Without the pause, one reader could keep the page maker
-            // from all others.
+            // Yield so that one reader cannot monopolize the page executor. New content has already triggered a signal.
             return Action.IDLE;
         }
         isTurn = false;
         signalled.set(false);
-        // Read before the last page is made, so that everything that came before the end is still written.
+        // Read the flag before fetching the page, so that content added before end() is still written.
         ended = closed;
         byte[] page = pages.next();
         if (page.length == 0) {

@@ -3,19 +3,16 @@ package dev.rafthttp.admin.http;
 import dev.rafthttp.MemberId;
 import java.util.regex.Pattern;
 
-/**
- * Reads a member's ID in a request. Accepts only the form in which the API writes IDs, so that each member has only one
- * URL.
- */
+/** Parses member IDs in requests. Accepts only the canonical form, so that each member has exactly one URL. */
 public final class PathId {
     private static final Pattern FORM = Pattern.compile("[1-9a-f][0-9a-f]{0,15}");
 
     private PathId() {}
 
     /**
-     * Reads an ID.
+     * Parses a hexadecimal member ID.
      *
-     * @throws IllegalArgumentException if the text has another form. It tells what was expected
+     * @throws IllegalArgumentException if the ID is not in canonical form
      */
     public static MemberId parse(String hex) {
         if (!FORM.matcher(hex).matches()) {

@@ -11,17 +11,14 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/**
- * Refuses readers beyond a number, where responses last as long as their readers stay. Each reader costs memory, and time for
- * each message that passes.
- */
+/** Limits concurrent readers of streaming endpoints, because each reader costs memory and per-message CPU time. */
 public final class ReaderLimit extends Handler.Wrapper {
     private final int max;
     private final Map<String, Semaphore> free;
 
     /**
-     * @param max readers of each path
-     * @param paths whose responses last
+     * @param max the maximum number of readers per path
+     * @param paths the paths of the streaming endpoints
      */
     public ReaderLimit(int max, Handler api, String... paths) {
         super(api);

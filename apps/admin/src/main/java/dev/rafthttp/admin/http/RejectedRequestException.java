@@ -2,7 +2,7 @@ package dev.rafthttp.admin.http;
 
 import org.eclipse.jetty.http.HttpStatus;
 
-/** A request is refused with a status other than 400. The message names the wrong value and what is expected. */
+/** Thrown to reject a request with a status other than 400. */
 public final class RejectedRequestException extends IllegalArgumentException {
     private final int status;
 
@@ -11,27 +11,27 @@ public final class RejectedRequestException extends IllegalArgumentException {
         this.status = status;
     }
 
-    /** The body is too large. */
+    /** Returns an exception with status 413, for an oversized body. */
     public static RejectedRequestException tooLarge(String message) {
         return new RejectedRequestException(HttpStatus.PAYLOAD_TOO_LARGE_413, message);
     }
 
-    /** The type or encoding of the body is not accepted. */
+    /** Returns an exception with status 415, for an unsupported media type or encoding. */
     static RejectedRequestException unsupported(String message) {
         return new RejectedRequestException(HttpStatus.UNSUPPORTED_MEDIA_TYPE_415, message);
     }
 
-    /** The request needs an option that was not given. */
+    /** Returns an exception with status 403, for a feature that is not enabled. */
     public static RejectedRequestException forbidden(String message) {
         return new RejectedRequestException(HttpStatus.FORBIDDEN_403, message);
     }
 
-    /** The request contradicts the present state. */
+    /** Returns an exception with status 409, for a request that conflicts with the current state. */
     public static RejectedRequestException conflict(String message) {
         return new RejectedRequestException(HttpStatus.CONFLICT_409, message);
     }
 
-    /** The HTTP status of the response. */
+    /** Returns the HTTP status code. */
     public int status() {
         return status;
     }

@@ -12,14 +12,16 @@ import org.eclipse.jetty.server.Server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts and logs the requests that a server refuses. There is a limit of lines per reason, because a faulty program
- * may send thousands of wrong requests, and these must not hide other errors. Any thread.
+ * Counts and logs rejected requests. Logging is rate-limited per reason, so that a flood from one faulty client does
+ * not hide other errors. Thread-safe.
  */
 public final class RejectionLog {
-    /** The most characters of a path that are logged. */
+    /** Logged paths are truncated to this length. */
     private static final int SHOWN_CHARS = 100;
 
-    /** More than the API has. All further reasons, which must contain text of a client, share one limit. */
+    /**
+     * Exceeds the number of distinct API errors. Further reasons must contain client input, and share one rate limit.
+     */
     private static final int MAX_REASONS = 64;
 
     private static final String EXPECTED = "expected ";
@@ -32,12 +34,12 @@ public final class RejectionLog {
 
     private RejectionLog() {}
 
-    /** Gives a server such a log. To be called before the server starts. */
+    /** Installs a rejection log. Must be called before the server starts. */
     static void addTo(Server server) {
         server.setAttribute(RejectionLog.class.getName(), new RejectionLog());
     }
 
-    /** Counts and logs a refused request, if its server has such a log. */
+    /** Counts and logs a rejected request if its server has a rejection log. */
     public static void refused(Request request, int status, String error) {
         RejectionLog log = of(request);
         if (log != null) {
@@ -47,8 +49,7 @@ public final class RejectionLog {
     }
 
     /**
-     * How many requests the server of a request has refused since its start, by status. Only statuses that occurred are
-     * listed.
+     * Returns the number of requests rejected by the request's server since startup, by status code. Omits zero counts.
      */
     public static SortedMap<Integer, Long> counts(Request request) {
         SortedMap<Integer, Long> sums = new TreeMap<>();
@@ -64,7 +65,7 @@ public final class RejectionLog {
                 request.getConnectionMetaData().getConnector().getServer().getAttribute(RejectionLog.class.getName());
     }
 
-    /** The part of an error that does not depend on the request's values: what was expected. */
+    /** Strips request-specific values from an error message to derive its rate limit key. */
     private static String reason(String error) {
         int expected = error.indexOf(EXPECTED);
         return VALUE.matcher(expected < 0 ? error : error.substring(expected)).replaceAll("");

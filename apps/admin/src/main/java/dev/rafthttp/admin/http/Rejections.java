@@ -16,37 +16,37 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * Responds to a request before the end of its body, and then discards the rest. Closing a connection with unread bytes
- * would reset it, and a client that writes its whole body before it reads would lose the response.
+ * Responds to a request before its body is fully read, then discards the remainder. Closing a connection with unread
+ * data would reset it, and a client that writes its entire body before reading would lose the response.
  */
 public final class Rejections {
-    /** nginx's {@code lingering_time}. */
+    /** Matches nginx's default {@code lingering_time}. */
     private static final Duration LINGER = Duration.ofSeconds(30);
 
-    /** One portion per pause is about 1 Gbit/s. A client that never stops would otherwise get a whole core. */
+    /** Limits discarding to about 1 Gbit/s, so that an endless body cannot saturate a core. */
     private static final int PORTION_BYTES = 1 << 20;
 
     private static final Duration PAUSE = Duration.ofMillis(10);
 
     private Rejections() {}
 
-    /** Responds with an error, logs it, and reads the rest of the body. */
+    /** Logs the error, sends it as the response, and discards the remaining body. */
     public static void refuse(Request request, Response response, Callback callback, int status, JsonObject error) {
         log(request, status, error);
         respond(request, response, callback, status, error);
     }
 
-    /** As {@link #refuse}, with only the error. */
+    /** Rejects a request with a plain error message. */
     public static void refuse(Request request, Response response, Callback callback, int status, String error) {
         refuse(request, response, callback, status, Json.errorOf(error));
     }
 
     /**
-     * Ends a request of which the rest of the body cannot be read. Responds to it if the body breaks the rules of HTTP. If
-     * the connection is lost, there is no response.
+     * Handles a failure to read the request body. Responds with 400 if the body is malformed HTTP, and fails the
+     * callback otherwise.
      *
-     * @param offset how many bytes of the body have been read
-     * @param withError makes the JSON of the response from the text of the error
+     * @param offset the number of body bytes read so far
+     * @param withError builds the response body from the error message
      */
     public static void unreadable(
             Request request,
@@ -70,16 +70,15 @@ public final class Rejections {
         RejectionLog.refused(request, status, error.get("error").getAsString());
     }
 
-    /** Responds, and reads the rest of the body. */
+    /** Sends the response and discards the remaining request body. */
     public static void respond(Request request, Response response, Callback callback, int status, JsonObject json) {
         Json.respond(response, lingering(request, response, callback), status, json);
     }
 
     /**
-     * Prepares a response that is written before the end of the body, and after which the connection is closed.
+     * Prepares an early response. If the request has a body, the connection is closed after the exchange.
      *
-     * @return to be called when the response has been written. It reads the rest of the body, and then ends the
-     *     exchange
+     * @return the callback for the response write, which discards the remaining body and completes the exchange
      */
     public static Callback lingering(Request request, Response response, Callback exchange) {
         if (!request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING) && request.getLength() <= 0) {
@@ -89,12 +88,12 @@ public final class Rejections {
         return Callback.from(() -> readRest(request, exchange), exchange::failed);
     }
 
-    /** Discards the rest of a body after the response has been written, and then ends the exchange. */
+    /** Discards the remaining request body and completes the exchange. Call after the response has been written. */
     public static void readRest(Request request, Callback exchange) {
         Components components = request.getComponents();
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
-        // The timer only closes the connection, and the reader ends the exchange. Jetty itself reads when an exchange
-        // ends, and two threads must never read one connection.
+        // The timer only closes the connection; the reader completes the exchange. Jetty reads from the connection on
+        // completion, and concurrent reads are not allowed.
         Scheduler.Task timer = components.getScheduler().schedule(connection::close, LINGER);
         AtomicLong sincePause = new AtomicLong();
         Content.Sink discard = (isLast, bytes, written) -> {

@@ -10,43 +10,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the body of a request as it arrives. A thread of Jetty's pool reads for a sink that may block. For any other sink,
- * the selector's thread reads a turn without a hand-off, and leaves the rest to the pool. One thread at a time reads.
- * While no bytes arrive, no thread waits.
+ * Reads a request body asynchronously into a {@link Sink}. Blocking sinks run on Jetty's thread pool. Non-blocking
+ * sinks run on the selector thread for a bounded number of bytes, then continue on the pool. Only one thread reads at a
+ * time.
  */
 public final class RequestBody implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RequestBody.class);
 
-    /** How many bytes the selector's thread reads in a row, while its other connections wait. */
+    /** Maximum number of bytes that the selector thread reads before yielding to its other connections. */
     private static final int TURN_BYTES = 128 << 10;
 
-    /** What reading a chunk costs beside its bytes, in bytes that cost as much. HTTP allows chunks of one byte. */
+    /** Fixed cost charged per chunk, in bytes, because HTTP allows one-byte chunks. */
     static final int CHUNK_BYTES = 256;
 
     private final Request request;
     private final Sink sink;
     private final Runnable available;
 
-    /** What the selector's thread has read, and left to a thread of the pool. */
+    /** A chunk that the selector thread read and handed off to the pool. */
     private Content.@Nullable Chunk left;
 
-    /** Takes the body. */
+    /** Consumes a request body. */
     public interface Sink {
-        /** Takes the bytes that have arrived. Must not keep the buffer. Returns false to get no further bytes. */
+        /** Consumes the next bytes, without retaining the buffer. Returns false to stop reading. */
         boolean bytes(ByteBuffer arrived);
 
-        /** How many bytes of earlier calls it would parse if it got so many now. */
+        /** Returns how many buffered bytes the sink would parse if it received {@code arriving} more bytes. */
         default int dueBytes(int arriving) {
             return 0;
         }
 
-        /** The body is complete. The last call. */
+        /** Called when the body is complete. No further calls follow. */
         void end();
 
-        /** The connection is lost, or an earlier call threw an exception. The last call, unless it throws. */
+        /**
+         * Called when the connection fails or an earlier call throws. No further calls follow unless this method
+         * throws.
+         */
         void failed(Throwable cause);
 
-        /** Whether a call may wait for anything, such as a disk. */
+        /** Returns whether the sink may block, for example on disk I/O. */
         default boolean mayBlock() {
             return true;
         }
@@ -58,7 +61,7 @@ public final class RequestBody implements Runnable {
         this.available = sink.mayBlock() ? this : Invocable.from(InvocationType.NON_BLOCKING, () -> read(TURN_BYTES));
     }
 
-    /** Reads until there is nothing to read, on the caller's thread; then as the sink allows. */
+    /** Reads the available content on the calling thread, then continues asynchronously. */
     @Override
     public void run() {
         read(Long.MAX_VALUE);
@@ -72,7 +75,7 @@ public final class RequestBody implements Runnable {
                 left.release();
                 left = null;
             }
-            // Jetty would only log it, and leave the request open.
+            // Jetty would only log the exception and leave the request open.
             sink.failed(e);
             LOG.error("a request failed: {} {}", request.getMethod(), request.getHttpURI(), e);
         }
@@ -93,7 +96,7 @@ public final class RequestBody implements Runnable {
                     sink.failed(chunk.getFailure());
                     return;
                 }
-                // An idle timeout, which is ignored here.
+                // Ignore transient failures (idle timeouts).
                 continue;
             }
             if (sink.dueBytes(chunk.remaining()) > turnBytes) {

@@ -4,20 +4,20 @@ import dev.rafthttp.internal.eventloop.EventLoop;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
- * The threads of an {@link ApiServer}, which a sidecar shares with its transport. The server starts and stops the pool,
- * unless it runs already.
+ * The threads of an {@link ApiServer}, which a sidecar shares with its transport. The server manages the pool's
+ * lifecycle unless the pool is already running.
  */
 public record ServiceThreads(QueuedThreadPool pool, EventLoop loop) {
-    /** Snapshots hold threads while they wait for the disk. Messages need none. */
+    /** Sized for snapshot transfers, which block on disk I/O. Messages do not occupy pool threads. */
     private static final int MAX_THREADS = 200;
 
-    /** The loop, the selector of the transport's client, and one to work. */
+    /** The event loop, the HTTP client's selector, and one worker. */
     private static final int MIN_THREADS = 3;
 
-    /** How long the threads of a burst are kept. Jetty's default ends one of them a minute. */
+    /** Releases idle threads soon after a burst. By default, Jetty evicts only one per minute. */
     private static final int IDLE_MILLIS = 5_000;
 
-    /** Creates daemon threads whose names begin with the given one. */
+    /** Creates a pool of daemon threads with the given name prefix. */
     public static ServiceThreads named(String name) {
         QueuedThreadPool pool = new QueuedThreadPool(MAX_THREADS, MIN_THREADS, IDLE_MILLIS);
         pool.setName(name);

@@ -12,14 +12,13 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code GET} and {@code PUT /v1/snapshot-rate}: the limit for snapshots that are sent, until the next start. Any
- * thread.
+ * Serves {@code GET} and {@code PUT /v1/snapshot-rate}, the outbound snapshot rate limit. Changes last until restart.
+ * Thread-safe.
  */
 public final class SnapshotRateApi {
-    /** The path in the API. */
     public static final String PATH = "/v1/snapshot-rate";
 
-    /** Every JSON parser keeps numbers up to this exactly. */
+    /** Below 2^53, so every JSON parser represents the value exactly. */
     private static final long MAX_RATE = 1_000_000_000_000_000L;
 
     private static final String FORM = "{\"bytesPerSecond\": N}, with N from " + RaftTransport.MIN_SNAPSHOT_RATE
@@ -29,7 +28,6 @@ public final class SnapshotRateApi {
 
     private SnapshotRateApi() {}
 
-    /** Handles a request. */
     public static void handle(RaftTransport transport, Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "PUT")) {
             return;
@@ -54,7 +52,10 @@ public final class SnapshotRateApi {
         return rate;
     }
 
-    /** As in JSON Schema, {@code 5.0} and {@code 5e6} are integers. Returns -1 for anything else. */
+    /**
+     * Returns the value as an integer, or -1 if it is not one. As in JSON Schema, {@code 5.0} and {@code 5e6} are
+     * integers.
+     */
     private static long wholeNumber(@Nullable JsonElement value) {
         if (!(value instanceof JsonPrimitive number && number.isNumber())) {
             return -1;

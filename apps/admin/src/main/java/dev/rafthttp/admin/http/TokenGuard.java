@@ -9,11 +9,10 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Refuses requests without the right token in {@code Authorization: Bearer …} (RFC 6750). {@code /healthz} and
- * {@code /readyz} need no token, because the programs that watch processes have none.
+ * Rejects requests without a valid bearer token (RFC 6750). {@code /healthz} and {@code /readyz} are exempt, because
+ * health probes cannot authenticate.
  */
 final class TokenGuard extends Handler.Wrapper {
-    /** Paths that need no token. */
     private static final Set<String> PUBLIC = Set.of("/healthz", "/readyz");
 
     private final ApiToken token;
@@ -23,7 +22,7 @@ final class TokenGuard extends Handler.Wrapper {
         this.token = token;
     }
 
-    /** Whether anybody may send a request. */
+    /** Returns whether the request's path is exempt from authentication. */
     static boolean isPublic(Request request) {
         return PUBLIC.contains(Request.getPathInContext(request));
     }

@@ -17,9 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file of a Unix socket that only its owner can use. Java cannot create a socket with given permissions. So the
- * socket is created in a directory that other users cannot open, gets its permissions there, and is then moved to its
- * place.
+ * A Unix socket file that only its owner can access. Java cannot create a socket with specific permissions, so the
+ * socket is bound in a private directory, restricted there, and then moved into place.
  */
 final class UnixSocketFile {
     private static final Logger LOG = LoggerFactory.getLogger(UnixSocketFile.class);
@@ -28,17 +27,13 @@ final class UnixSocketFile {
 
     private static final String ONLY_OWNERS_FOLDER = "rwx------";
 
-    /**
-     * The socket's first name, in that directory. Both names are short, so that {@link ApiServer#MAX_UNIX_FOLDER_BYTES}
-     * can be large.
-     */
+    /** The temporary socket name. Temporary names are short to maximize {@link ApiServer#MAX_UNIX_FOLDER_BYTES}. */
     private static final String MADE = "s";
 
     private static final int NAME_CHARACTERS = 3;
 
     /**
-     * Such directories exist only for a moment, unless a process is killed in that moment. So a free name is found long
-     * before this.
+     * Collisions are rare, because a temporary directory is left behind only if the process is killed during the bind.
      */
     private static final int NAMES_TRIED = 100;
 
@@ -49,7 +44,7 @@ final class UnixSocketFile {
         this.socket = socket.toAbsolutePath();
     }
 
-    /** Binds a connector to a new socket, and puts that in its place. */
+    /** Binds the connector to a new socket and moves the socket into place. */
     void bind(EventLoopConnector connector) throws IOException {
         checkPlace();
         Path folder = closedFolder();
@@ -65,7 +60,7 @@ final class UnixSocketFile {
         }
     }
 
-    /** Creates the directory. {@link Files#createTempDirectory} would do the same, but with a name of 20 characters. */
+    /** Creates the private directory. {@link Files#createTempDirectory} would generate a name of 20 characters. */
     private Path closedFolder() throws IOException {
         for (int tried = 1; ; tried++) {
             Path folder = socket.resolveSibling("." + randomName());
@@ -90,10 +85,7 @@ final class UnixSocketFile {
         return name.toString();
     }
 
-    /**
-     * Checks whether the socket can be moved to its place. A socket that an ended process left behind will be replaced.
-     * If a process listens on the socket, or if there is another kind of file, this method throws.
-     */
+    /** Throws if the path is a live socket or another kind of file. A stale socket may be replaced. */
     private void checkPlace() throws IOException {
         if (!Files.exists(socket, LinkOption.NOFOLLOW_LINKS)) {
             return;
@@ -111,7 +103,7 @@ final class UnixSocketFile {
         }
     }
 
-    /** Deletes the file, if {@link #bind} has created it. */
+    /** Deletes the socket file if {@link #bind} created it. */
     void delete() {
         if (!exists) {
             return;

@@ -14,20 +14,20 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses requests that web pages make. Any web page can make a browser on the API's machine send simple requests to
- * the API, without asking the user. Such a request could remove a peer, or take the messages of the node.
+ * Rejects cross-site requests. Any web page can make a local browser send simple requests to the API, which could
+ * remove a peer or consume the node's messages.
  *
- * <p>A browser names the origin of the page in {@code Origin} or {@code Sec-Fetch-Site}. Two cases lack these headers
- * or have harmless ones: old browsers, and pages whose host name was changed to resolve to loopback (DNS rebinding).
- * Both are recognized by {@code Host}, which then has the page's name instead of the API's.
+ * <p>Browsers identify the requesting page in {@code Origin} or {@code Sec-Fetch-Site}. Old browsers omit these
+ * headers, and DNS rebinding makes them look same-origin. The {@code Host} header is checked as well, because it then
+ * contains the page's host name rather than the API's.
  */
 final class WebGuard extends Handler.Wrapper {
     private static final String SEC_FETCH_SITE = "Sec-Fetch-Site";
 
-    /** The request comes from a page of the API itself, or from no page, such as a typed address. */
+    /** Sec-Fetch-Site values for the API's own pages and for user-initiated navigation. */
     private static final Set<String> OWN_SITES = Set.of("same-origin", "none");
 
-    /** Jetty writes an IPv6 address in full if the request names no host. */
+    /** Includes the expanded IPv6 form, which Jetty uses if the request has no Host header. */
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]{1,3}){3}|\\[?(::1|(0:){7}1)]?");
 
     private final boolean isLocal;
@@ -35,8 +35,8 @@ final class WebGuard extends Handler.Wrapper {
     private final String ownHost;
 
     /**
-     * @param isLocal whether only clients on the same machine use the API. These never use another host name
-     * @param origins the beginning of the API's own origin; empty if a browser cannot open a page of the API
+     * @param isLocal whether to accept only loopback host names and {@code ownHost}
+     * @param origins the scheme prefix of the API's origin, or empty if browsers cannot reach the API
      */
     private WebGuard(Handler api, boolean isLocal, String origins, String ownHost) {
         super(api);
@@ -45,12 +45,12 @@ final class WebGuard extends Handler.Wrapper {
         this.ownHost = ownHost;
     }
 
-    /** For an API on loopback. Its clients use its own host name, or a name of loopback. */
+    /** Creates a guard for a loopback API, which accepts only its own host name and loopback names. */
     static WebGuard onLoopback(URI listen, Handler api) {
         return new WebGuard(api, true, origins(listen), lower(UrlHost.of(listen).name()));
     }
 
-    /** For an API with a token. Its clients may use any host name. */
+    /** Creates a guard for a token-protected API, which accepts any host name. */
     static WebGuard anywhere(URI listen, Handler api) {
         return new WebGuard(api, false, origins(listen), "");
     }
@@ -59,7 +59,7 @@ final class WebGuard extends Handler.Wrapper {
         return listen.getScheme() + "://";
     }
 
-    /** For an API on a Unix socket, which has neither a host name nor an origin. */
+    /** Creates a guard for an API on a Unix socket, which has no host name or origin. */
     static WebGuard atSocket(Handler api) {
         return new WebGuard(api, false, "", "");
     }

@@ -1,6 +1,6 @@
 /**
- * The parts that the HTTP APIs of sidecar and relay share: the server, the token, and how requests are read and responses are
- * written.
+ * HTTP infrastructure shared by the sidecar and relay APIs: the server, authentication, and request and response
+ * helpers.
  */
 @NullMarked
 package dev.rafthttp.admin.http;

@@ -8,11 +8,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Makes metrics of numbers that are counted elsewhere, and are read when Prometheus asks. */
+/** Creates Prometheus collectors that read their values from callbacks at scrape time. */
 public final class Collectors {
     private Collectors() {}
 
-    /** A number that goes up and down. */
     public static Collector gauge(String name, String help, LongSupplier value) {
         return GaugeWithCallback.builder()
                 .name(name)
@@ -21,22 +20,21 @@ public final class Collectors {
                 .build();
     }
 
-    /** A count. */
     public static Collector counter(String name, String help, LongSupplier value) {
         return counter(name, help, counts -> counts.add(value.getAsLong()));
     }
 
-    /** Receives counts. */
+    /** Receives the samples of a labeled counter. */
     @FunctionalInterface
     public interface Counts {
-        /** Receives a count, with a value for each label. */
+        /** Adds a sample with one value per label. */
         void add(long count, String... labels);
     }
 
     /**
-     * Counts by the values of labels.
+     * Creates a labeled counter.
      *
-     * @param values tells each count
+     * @param values emits the samples on each scrape
      */
     public static Collector counter(String name, String help, Consumer<Counts> values, String... labels) {
         return CounterWithCallback.builder()
@@ -47,7 +45,7 @@ public final class Collectors {
                 .build();
     }
 
-    /** The connections to peer ports that were closed because of limits. */
+    /** Creates the counter for peer port connections that were closed because of a limit. */
     public static Collector refusedConnections(Supplier<? extends Map<String, Long>> byReason) {
         return counter(
                 "rafthttp_refused_connections_total",

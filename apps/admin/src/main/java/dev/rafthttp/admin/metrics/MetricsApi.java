@@ -20,17 +20,19 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Serves {@code GET /metrics} in Prometheus' text format. Any thread. */
+/** Serves {@code GET /metrics} in the Prometheus text format. Thread-safe. */
 public final class MetricsApi {
     public static final String PATH = "/metrics";
 
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
 
-    /** By status, as the last request for metrics found them. Only a request knows its server, which counts them. */
+    /**
+     * Rejected requests by status. Refreshed on each scrape, because the counts are only reachable through a request.
+     */
     private volatile Map<Integer, Long> refused = Map.of();
 
-    /** The metrics of this process. They are made for the first request, so that they do not delay the start. */
+    /** Lazy holder for the JVM metrics, whose registration would delay startup. */
     private static final class OfProcess {
         private static final PrometheusRegistry REGISTRY = new PrometheusRegistry();
 
@@ -41,8 +43,8 @@ public final class MetricsApi {
 
     /**
      * @param transports the metrics of all transports
-     * @param raft what the messages show
-     * @param others what else there is to tell
+     * @param raft the source of the inferred Raft metrics
+     * @param others additional collectors
      */
     public MetricsApi(PrometheusMetrics transports, RaftObserver raft, List<? extends Collector> others) {
         registry.register(transports);
@@ -55,7 +57,6 @@ public final class MetricsApi {
                 "status"));
     }
 
-    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) throws IOException {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             return;

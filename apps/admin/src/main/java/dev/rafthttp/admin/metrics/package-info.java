@@ -1,4 +1,4 @@
-/** What sidecar and relay tell Prometheus. */
+/** The Prometheus endpoint of the sidecar and relay. */
 @NullMarked
 package dev.rafthttp.admin.metrics;
 

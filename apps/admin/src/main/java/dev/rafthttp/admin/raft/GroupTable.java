@@ -8,18 +8,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The observed groups by their IDs: a hash table with open addressing, because a {@code Map} would box an ID for each message.
- * Any thread. It is read without a lock, and changed under its own.
+ * Maps group IDs to observed groups. Uses open addressing, because a {@code Map} would box the ID for every message.
+ * Reads are lock-free; writes synchronize on the table.
  */
 final class GroupTable {
 
-    /** Twice the 10,000 groups that a member is tested with. */
+    /** Twice the 10,000 groups per member that the tests cover. */
     static final int MAX_GROUPS = 20_000;
 
-    /** Random, so that a peer cannot choose IDs that collide. */
+    /** Randomized so that a peer cannot craft colliding IDs. */
     private final long multiplier = ThreadLocalRandom.current().nextLong() | 1;
 
-    /** At most half full. Its length is a power of two. */
+    /** The length is a power of two, and the load factor is at most 0.5. */
     private volatile AtomicReferenceArray<@Nullable ObservedGroup> slots = new AtomicReferenceArray<>(2);
 
     private volatile int size;
@@ -43,7 +43,7 @@ final class GroupTable {
         return size >= MAX_GROUPS;
     }
 
-    /** Returns the group that the table has for the ID afterwards; null if it is full. */
+    /** Adds the group if its ID is absent. Returns the group now mapped to that ID, or null if the table is full. */
     synchronized @Nullable ObservedGroup add(ObservedGroup group) {
         ObservedGroup present = find(group.id());
         if (present != null || isFull()) {

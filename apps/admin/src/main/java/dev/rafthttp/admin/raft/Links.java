@@ -21,14 +21,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the links of this process's transports, and concludes which members are unreachable. A relay closes both halves of a
- * stream together, so one member that stops takes down links to all others too. Those others are not blamed.
+ * Tracks the links of the local transports and infers which members are unreachable. A relay closes both halves of a
+ * stream together, so a stopped member also takes down links to healthy members. Those members are not reported.
  *
- * <p>Any thread. Guarded by its own lock, under which no other is taken.
+ * <p>Thread-safe. No other lock is acquired while holding this object's lock.
  */
 final class Links {
 
-    /** A member without links asks for its streams more often than that. */
+    /** Longer than the interval at which a disconnected member redials its streams. */
     private static final long HEARD_FOR = TimeUnit.SECONDS.toNanos(3);
 
     private final Optional<MemberId> self;
@@ -37,7 +37,7 @@ final class Links {
     private final Map<MemberId, Long> heardAt = new HashMap<>();
     private final Outages outages = new Outages();
 
-    /** The members at one moment. */
+    /** A snapshot of the known members and their reachability. */
     record View(Set<MemberId> members, Set<MemberId> unreachable) {
 
         boolean isReachable(MemberId member) {
@@ -45,7 +45,7 @@ final class Links {
         }
     }
 
-    /** @param self the member beside this process, if there is one */
+    /** @param self the local member, if any */
     Links(Optional<MemberId> self, LongSupplier clock) {
         this.self = self;
         this.clock = clock;
@@ -55,7 +55,10 @@ final class Links {
         return new Link(from, to);
     }
 
-    /** A member has asked for a stream. So it runs, even if no other member does and it has no link. */
+    /**
+     * Records a stream request from a member. This proves that the member is running, even if it has no link because
+     * all others are down.
+     */
     synchronized void heard(MemberId member) {
         if (links.stream().anyMatch(link -> link.to.equals(member))) {
             long now = clock.getAsLong();
@@ -70,7 +73,7 @@ final class Links {
         return outages.status(clock.getAsLong());
     }
 
-    /** Decides who is unreachable now, and updates the outages. */
+    /** Recomputes the unreachable members and updates the outages. */
     synchronized View evaluate() {
         long now = clock.getAsLong();
         Map<MemberId, List<Link>> inbound = new TreeMap<>();
@@ -86,7 +89,7 @@ final class Links {
                 unreachable.add(member);
             }
         });
-        // Without the member beside it, a relay has no stream to any other.
+        // While its local member is down, a relay has no streams and cannot judge the other members.
         self.filter(unreachable::contains).ifPresent(member -> unreachable.retainAll(Set.of(member)));
 
         Map<MemberId, Outages.Loss> losses = new HashMap<>();
@@ -123,7 +126,7 @@ final class Links {
                 telling.failure);
     }
 
-    /** The link of one transport to one peer. */
+    /** The link from one transport to one peer. */
     private final class Link implements PeerListener {
 
         private final MemberId from;
@@ -142,7 +145,7 @@ final class Links {
 
         @Override
         public void started(Supplier<PeerStatus> status) {
-            // A remote is no member.
+            // Remotes are not cluster members.
             if (!status.get().remote()) {
                 synchronized (Links.this) {
                     links.add(this);
@@ -210,7 +213,10 @@ final class Links {
             hasFailedDial = false;
         }
 
-        /** In etcd's dialect, a stream to a dead peer stays attached until a write fails. The streams from it end at once. */
+        /**
+         * Recomputes the link state. In etcd's dialect, an outbound stream to a dead peer stays attached until a write
+         * fails, whereas inbound streams close immediately.
+         */
         private void update() {
             boolean wasUp = isUp;
             isUp = isActive && (inbound > 0 || !hasFailedDial);

@@ -6,8 +6,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All campaigns of a group until it has a leader again. So a hundred terms without a quorum are one entry of the timeline.
- * Any thread. Guarded by its own lock, under which no other is taken.
+ * Aggregates a group's campaigns until it has a leader again, so that many failed terms form one timeline entry.
+ *
+ * <p>Thread-safe. No other lock is acquired while holding this object's lock.
  */
 final class ObservedElection {
 
@@ -23,14 +24,14 @@ final class ObservedElection {
     private @Nullable Instant ended;
     private String outcome = "open";
 
-    /** @param silentNanos since the last message of the previous leader */
+    /** @param silentNanos the time since the previous leader's last message */
     ObservedElection(long group, @Nullable MemberId previousLeader, long silentNanos) {
         this.group = group;
         this.previousLeader = Optional.ofNullable(previousLeader);
         this.silentSeconds = this.previousLeader.map(any -> RaftStatus.seconds(silentNanos));
     }
 
-    /** A candidate asks for a vote or a pre-vote. */
+    /** Records a vote or pre-vote request. */
     synchronized void asked(MemberId candidate, long askedTerm, boolean isTransfer) {
         if (initiator == null) {
             initiator = candidate;

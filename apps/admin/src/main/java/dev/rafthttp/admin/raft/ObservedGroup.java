@@ -15,23 +15,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the messages show of one Raft group. A member has at most one replica of a group, so replicas go by the IDs of their members.
- * Times are nanoseconds since the start of the observer.
+ * The state of one Raft group, inferred from its messages. A member hosts at most one replica per group, so replicas
+ * are identified by member ID. Timestamps are in nanoseconds since the observer started.
  *
- * <p>Any thread. Guarded by its own lock. Only a new follower, a follower's first lag and an election allocate.
+ * <p>Thread-safe. Observing a message allocates only for a new follower, a follower's first lag, or an election.
  */
 final class ObservedGroup {
 
-    /** Far more than any Raft group has. */
+    /** Far above any realistic Raft group size. */
     static final int MAX_MEMBERS = 64;
 
-    /** The usual election timeout. A leader that was heard within it still leads, whoever campaigns. */
+    /** A typical election timeout. A leader seen within this time is considered current, even during a campaign. */
     private static final long LEASE = TimeUnit.SECONDS.toNanos(1);
 
-    /** Several heartbeats or campaigns of any library. What has not been repeated for so long has ended. */
+    /** Spans several heartbeats or campaigns in any Raft library. Activity that is older is considered finished. */
     private static final long STALE = TimeUnit.SECONDS.toNanos(10);
 
-    /** The commit rate is that of the last one or two such intervals. */
+    /** The commit rate is averaged over the last one to two intervals. */
     private static final long RATE_INTERVAL = TimeUnit.SECONDS.toNanos(2);
 
     // WIRE: the context of a MsgVote that follows a MsgTimeoutNow.
@@ -56,20 +56,20 @@ final class ObservedGroup {
     private long newerCommit;
     private long newerCommitAt;
 
-    /** Null unless one is in progress. */
+    /** The election in progress, or null. */
     private @Nullable ObservedElection election;
 
     private long candidate;
     private long campaignedAt;
 
-    /** The highest term of this election, or 0. */
+    /** The highest term in the current election, or 0. */
     private long electionTerm;
 
     /**
-     * The group at one moment.
+     * A snapshot of the group's state.
      *
-     * @param leader the last one, whatever the state
-     * @param hasLeader whether it still leads, as far as is known: silence alone does not end a term
+     * @param leader the last known leader, regardless of the state
+     * @param hasLeader whether that member is still believed to be the leader; silence alone does not end a term
      */
     record View(
             long id,
@@ -97,9 +97,12 @@ final class ObservedGroup {
         return seenAt;
     }
 
-    /** Whether a message tells anything. A member also forwards the other types for others, and they have no term. */
+    /**
+     * Returns whether a message reveals Raft state. Other message types may be forwarded for other members and have no
+     * term.
+     */
     static boolean isTelling(Message message) {
-        // No Raft gets to 2^63.
+        // Values of 2^63 and above, which are negative here, never occur in practice.
         return message.getTerm() > 0
                 && (message.getCommit() | message.getIndex()) >= 0
                 && switch (message.getType()) {
@@ -109,7 +112,7 @@ final class ObservedGroup {
                 };
     }
 
-    /** Takes a message that {@linkplain #isTelling is telling}. */
+    /** Updates the state from a message accepted by {@link #isTelling}. */
     synchronized void saw(long from, long to, Message message, long now) {
         seenAt = now;
         switch (message.getType()) {
@@ -118,7 +121,7 @@ final class ObservedGroup {
             case MsgVote, MsgPreVote -> fromCandidate(from, message, now);
             case MsgVoteResp -> steppedDown |= message.getTerm() > leaderTerm && isLeader(from);
             default -> {
-                // A pre-vote changes no term.
+                // Pre-vote responses do not change the term.
             }
         }
     }
@@ -160,7 +163,7 @@ final class ObservedGroup {
         election = null;
         electionTerm = 0;
         if (leader != null && commit > 0) {
-            // A leader has every entry that it has called committed.
+            // The previous leader has every entry that it reported as committed.
             addFollower(leader.value()).matched(commit);
         }
         leader = next;
@@ -173,7 +176,7 @@ final class ObservedGroup {
         }
     }
 
-    /** The campaigns have come to nothing. */
+    /** Marks the current election as failed, because the leader kept its term. */
     private void leaderStays() {
         if (election != null && leader != null) {
             election.end(leader, leaderTerm, false);
@@ -184,7 +187,7 @@ final class ObservedGroup {
 
     private ObservedElection beginElection(long now) {
         if (leader == null) {
-            // Nothing is known of the time before.
+            // No leader has been seen, so measure the silence from now.
             leaderHeardAt = now;
         }
         election = timeline.begin(id, leader, now - leaderHeardAt);
@@ -221,7 +224,7 @@ final class ObservedGroup {
         return null;
     }
 
-    /** At the limit, it takes the place of the follower to which no leader has sent for longest. */
+    /** Adds a follower, evicting the least recently addressed one if the limit is reached. */
     private Progress addFollower(long member) {
         Progress added = new Progress(new MemberId(member));
         if (followers.length == MAX_MEMBERS) {
@@ -236,7 +239,7 @@ final class ObservedGroup {
 
     private void fromFollower(long from, long to, Message message, long now) {
         if (message.getTerm() < leaderTerm && now - leaderHeardAt > STALE) {
-            // An older term has followers, and the newer one has no leader: the group was made anew, or restored from a
+            // An older term is active and the newer leader is silent: the group was recreated or restored from a
             // backup.
             leader = null;
             leaderTerm = 0;
@@ -270,7 +273,7 @@ final class ObservedGroup {
         candidate = from;
         campaignedAt = now;
         steppedDown |= isLeader(from);
-        // WIRE: a pre-vote names the term after its sender's.
+        // WIRE: a pre-vote carries its sender's term plus one.
         long term = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
         electionTerm = term > leaderTerm ? Math.max(electionTerm, term) : electionTerm;
     }
@@ -280,7 +283,7 @@ final class ObservedGroup {
         List<Follower> shown = new ArrayList<>(followers.length);
         for (Progress follower : followers) {
             boolean isAddressed = leaderHeardAt - follower.addressedAt() < STALE;
-            // The replicas of other groups come and go without a change of the members.
+            // Outside group 0, replicas are added and removed without cluster membership changes.
             boolean hasLeft =
                     !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || state == State.QUIET));
             if (follower.isVisible() && !hasLeft) {
@@ -304,7 +307,7 @@ final class ObservedGroup {
     }
 
     private State state(Links.View links, long now) {
-        // Election timeouts are random, up to twice their minimum.
+        // Allow for randomized election timeouts, which can reach twice the minimum.
         boolean isCampaigning = election != null && now - campaignedAt < 3 * STALE;
         if (leader == null) {
             return isCampaigning ? State.LEADERLESS : election != null ? State.QUIET : State.UNKNOWN;

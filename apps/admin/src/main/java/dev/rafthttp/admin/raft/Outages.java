@@ -15,27 +15,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the many events of links into one outage per member that was lost. Guarded by the lock of {@link Links}. */
+/** Aggregates link events into one outage per unreachable member. Guarded by the {@link Links} lock. */
 final class Outages {
 
     private static final int MAX_OUTAGES = 32;
 
-    /** The links of a member that starts or stops change one by one, within this time. Single links that are down for less are no outage. */
+    /** Time for all links to settle after a member starts or stops. Shorter partial failures are not reported. */
     private static final long SETTLING = TimeUnit.SECONDS.toNanos(3);
 
-    /** A member that is lost again so soon continues its last outage. */
+    /** A new failure within this time extends the member's previous outage. */
     private static final long SAME_OUTAGE = TimeUnit.SECONDS.toNanos(5);
 
-    /** The newest first. */
+    /** Ordered newest first. */
     private final Deque<Outage> past = new ArrayDeque<>();
 
     private final Map<MemberId, Outage> open = new HashMap<>();
 
     /**
-     * Links to a member are down.
+     * The failed links to one member.
      *
-     * @param isTotal whether all are
-     * @param wasUp whether any of them has ever been up
+     * @param isTotal whether all links to the member are down
+     * @param wasUp whether any of the links has ever been up
      */
     record Loss(
             List<MemberId> from,
@@ -70,7 +70,7 @@ final class Outages {
         }
     }
 
-    /** @param losses by the member that is not reached; all other outages end */
+    /** @param losses the failed links by target member; outages of all other members are closed */
     void update(Map<MemberId, Loss> losses, Set<MemberId> unreachable, long now) {
         for (Outage outage : List.copyOf(open.values())) {
             if (!losses.containsKey(outage.member)) {
@@ -95,7 +95,7 @@ final class Outages {
         });
     }
 
-    /** The member's last outage, reopened, if that has only just ended; otherwise the new one. */
+    /** Reopens and returns the member's previous outage if it ended recently. Otherwise returns {@code next}. */
     private Outage continued(Outage next, long now) {
         for (Outage last : List.copyOf(past)) {
             if (last.member.equals(next.member) && now - last.endedAt < SAME_OUTAGE) {
@@ -110,9 +110,9 @@ final class Outages {
 
     private void end(Outage outage, Set<MemberId> unreachable, long now) {
         open.remove(outage.member);
-        // It has turned out that the other ends were lost, and not this member.
+        // The links failed because the members at their other ends went down.
         boolean wasBlamedWrongly = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
-        // The wait for a first connection is shown only while it lasts.
+        // Waiting for the initial connection is not recorded in the history.
         if (outage.wasUp && outage.isShown(now) && !wasBlamedWrongly) {
             outage.ended = Instant.now();
             outage.endedAt = now;
@@ -123,7 +123,7 @@ final class Outages {
         }
     }
 
-    /** The newest first. */
+    /** Ordered newest first. */
     List<RaftStatus.Outage> status(long now) {
         return Stream.concat(open.values().stream(), past.stream())
                 .filter(outage -> outage.isShown(now))

@@ -4,13 +4,16 @@ import dev.rafthttp.MemberId;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** What the messages show of one follower; after etcd's {@code tracker.Progress}. Guarded by the lock of its group. */
+/**
+ * A follower's replication progress, inferred from messages and modeled on etcd's {@code tracker.Progress}. Guarded by
+ * the group's lock.
+ */
 final class Progress {
 
-    /** Twice the usual election timeout, so that one slow sync of a disk does not count. */
+    /** Twice a typical election timeout, to tolerate a single slow fsync. */
     private static final long RESPONSE_TIMEOUT = TimeUnit.SECONDS.toNanos(2);
 
-    /** With so many marks, the lag of a follower that stays behind is too low by about a quarter at most. */
+    /** With eight marks, the lag of a stalled follower is underestimated by at most about 25%. */
     private static final int MARKS = 8;
 
     private static final long MARK_INTERVAL = TimeUnit.MILLISECONDS.toNanos(100);
@@ -23,7 +26,7 @@ final class Progress {
     private long addressedAt = NONE;
     private long awaitingResponseSince = NONE;
 
-    // When the commit index reached some of the indexes above the match index, the oldest first.
+    // Sampled commit indexes above the match index and their commit times, oldest first.
     private long[] markIndexes = NO_MARKS;
     private long[] markTimes = NO_MARKS;
     private int marks;
@@ -40,12 +43,12 @@ final class Progress {
         return addressedAt;
     }
 
-    /** Whether messages of the present leader to it pass here. Otherwise nothing more is learned of it. */
+    /** Returns whether the current leader's messages to this follower pass through this process. */
     boolean isVisible() {
         return addressedAt != NONE;
     }
 
-    /** The leader has sent it a message. */
+    /** Records a message from the leader to this follower. */
     void addressed(long now) {
         addressedAt = now;
         if (awaitingResponseSince == NONE) {
@@ -62,8 +65,8 @@ final class Progress {
     }
 
     /**
-     * It has sent MsgHeartbeatResp. WIRE: a heartbeat's commit is at most the follower's match index, which an idle group shows
-     * in no other way. That does not hold for MicroRaft, whose followers respond with MsgAppResp.
+     * Records a MsgHeartbeatResp. WIRE: a heartbeat's commit index is capped at the follower's match index, and is the
+     * only evidence of it in an idle group. MicroRaft has no such cap, but its followers respond with MsgAppResp.
      */
     void heartbeatConfirmed() {
         matched(heartbeatCommit);
@@ -76,7 +79,7 @@ final class Progress {
         }
     }
 
-    /** There is a new leader, which may replace all entries that are not committed. */
+    /** Resets the progress for a new leader, which may overwrite uncommitted entries. */
     void leaderChanged(long commit) {
         match = Math.min(match, commit);
         heartbeatCommit = 0;
@@ -84,7 +87,7 @@ final class Progress {
         awaitingResponseSince = NONE;
     }
 
-    /** The group's commit index has had this value since that time. */
+    /** Records that the group's commit index reached {@code commit} at time {@code since}. */
     void committed(long commit, long since) {
         if (match == NONE || commit <= match || (marks > 0 && since - markTimes[marks - 1] < MARK_INTERVAL)) {
             return;
@@ -100,7 +103,7 @@ final class Progress {
         markTimes[marks++] = since;
     }
 
-    /** The inner mark whose neighbors are closest together. */
+    /** Returns the interior mark whose neighbors are closest in time. */
     private int densestMark() {
         int densest = 1;
         for (int i = 2; i < marks - 1; i++) {

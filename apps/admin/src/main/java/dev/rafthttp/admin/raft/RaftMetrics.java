@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Tells Prometheus what a {@link RaftObserver} knows, from one look at all groups per scrape. What is not known has no series. */
+/**
+ * Exports the state of a {@link RaftObserver} to Prometheus, with one pass over the groups per scrape. Unknown values
+ * are omitted.
+ */
 public final class RaftMetrics implements MultiCollector {
 
     private static final String MEMBER = "member";

@@ -20,22 +20,21 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * Infers the state of Raft from the messages that pass and from the links that carry them (docs/adr/0013). It only observes:
- * nothing that it concludes changes what happens to a message.
+ * Infers Raft state from messages and link events (docs/adr/0013). The observer is passive and never affects delivery.
  *
- * <p>Any thread. It has no thread or timer: whatever depends on the time is computed when somebody asks. {@link #saw} takes the
- * lock of one group, and allocates nothing for a heartbeat or an append. Locks are taken in the order table, group, and then one of
- * links, timeline and election.
+ * <p>Thread-safe. Time-dependent state is computed on demand, without a background thread. {@link #saw} locks one group
+ * and does not allocate for heartbeats or appends. The lock order is table, group, then one of links, timeline or
+ * election.
  */
 public final class RaftObserver {
 
-    /** A group without a message for so long has been deleted, has moved away, or sleeps. */
+    /** Groups that are idle for this long are assumed to be deleted, moved or quiesced. */
     private static final long FORGOTTEN_AFTER = TimeUnit.MINUTES.toNanos(5);
 
-    /** The length of the lists of groups. */
+    /** Maximum length of the group lists in the status. */
     private static final int TOP = 10;
 
-    /** A healthy follower is behind for moments, whenever the others confirm first. */
+    /** Shorter lags are normal whenever other followers acknowledge first. */
     private static final double NOTABLE_LAG_SECONDS = 1;
 
     private final LongSupplier clock;
@@ -46,7 +45,7 @@ public final class RaftObserver {
     private final LongAdder untracked = new LongAdder();
     private volatile Optional<Set<MemberId>> knownVoters = Optional.empty();
 
-    /** @param self the member beside this process; empty if the process stands between all members */
+    /** @param self the local member, or empty if the process relays for all members */
     public RaftObserver(Optional<MemberId> self) {
         this(self, System::nanoTime);
     }
@@ -60,10 +59,10 @@ public final class RaftObserver {
     }
 
     /**
-     * Takes a message that passes. Does not block.
+     * Observes a message without blocking.
      *
-     * @param from the ID of the member that sends it, which in groups other than 0 need not be the message's {@code from}
-     * @param to the ID of the member that it goes to
+     * @param from the sending member, which may differ from the message's {@code from} outside group 0
+     * @param to the receiving member
      */
     public void saw(long group, long from, long to, Message message) {
         if (from == 0 || to == 0 || !ObservedGroup.isTelling(message)) {
@@ -81,22 +80,24 @@ public final class RaftObserver {
         }
     }
 
-    /** The listener for the transport of a member. Its peers are the members that the observer knows. */
+    /** Returns the listener for a member's transport. The observer learns the members from the transport's peers. */
     public TransportListener linksOf(MemberId member) {
         return peer -> links.listener(member, peer);
     }
 
-    /** A request of a member has arrived, so it runs even if it has no link. */
+    /** Records a request from a member, which proves that it is running even if it has no link. */
     public void heard(MemberId member) {
         links.heard(member);
     }
 
-    /** Names the members that vote in group 0, which messages do not show. Until then, all with a link are assumed to. */
+    /**
+     * Sets the voters of group 0, which cannot be inferred from messages. By default, every linked member is a voter.
+     */
     public void voters(Set<MemberId> members) {
         knownVoters = Optional.of(Set.copyOf(members));
     }
 
-    /** Everything that is known now. Takes time in proportion to the number of groups. */
+    /** Returns the current status. Runs in time linear in the number of groups. */
     public RaftStatus status() {
         Links.View members = links.evaluate();
         List<ObservedGroup.View> all = views(members);
@@ -120,12 +121,12 @@ public final class RaftObserver {
                 all.size() > 1 ? Optional.of(summary(all, members)) : Optional.empty());
     }
 
-    /** All groups, beginning with group 0. Forgets those that are over. */
+    /** Evicts idle groups and returns views of the rest, starting with group 0. */
     private List<ObservedGroup.View> views(Links.View members) {
         long now = clock.getAsLong();
         groups.removeIf(group -> now - group.seenAt() > FORGOTTEN_AFTER);
         List<ObservedGroup> all = groups.all();
-        // A cluster of one member sends no messages, so those of earlier times say nothing about it.
+        // A single-member cluster sends no messages, so any earlier observations are stale.
         boolean isAlone = members.members().size() <= 1
                 && knownVoters.map(voters -> voters.size() <= 1).orElse(true);
         all.add(0, isAlone ? new ObservedGroup(single.id(), timeline, now) : single);
@@ -193,9 +194,9 @@ public final class RaftObserver {
     }
 
     /**
-     * What the metrics tell. None has a label per group.
+     * Metric values, aggregated over all groups.
      *
-     * @param quorum of group 0; empty while nothing is known of it
+     * @param quorum the quorum of group 0, or empty if its state is unknown
      */
     record Totals(
             ObservedGroup.View single,

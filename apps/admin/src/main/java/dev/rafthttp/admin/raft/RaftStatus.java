@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The object {@code raft} of {@code GET /v1/status}. What the messages do not show is empty. The components up to
- * {@code followers} are about group 0. docs/reference/raft-status.md defines each field.
+ * The {@code raft} object in {@code GET /v1/status}. Values that cannot be inferred are empty. The components up to
+ * {@code followers} describe group 0. See docs/reference/raft-status.md for the field definitions.
  *
- * @param lastLeader the leader before, while there is none
- * @param silentSeconds since the last message of a leader, unless the state is {@code led}
- * @param elections of all groups, the newest first
- * @param outages the newest first
- * @param groups empty while no group other than 0 is known
+ * @param lastLeader the previous leader, while there is no current leader
+ * @param silentSeconds the time since the last leader message, unless the state is {@code led}
+ * @param elections the elections in all groups, newest first
+ * @param outages the member outages, newest first
+ * @param groups the group summary, or empty if only group 0 is known
  */
 public record RaftStatus(
         State state,
@@ -33,18 +33,18 @@ public record RaftStatus(
         List<Outage> outages,
         Optional<Groups> groups) {
 
-    /** What is known of a group's leader. */
+    /** The leadership state of a group. */
     public enum State {
-        /** No message has shown anything. */
+        /** No relevant message has been observed. */
         @SerializedName("unknown")
         UNKNOWN,
-        /** A leader sends messages. */
+        /** A leader is sending messages. */
         @SerializedName("led")
         LED,
-        /** No leader sends messages, but nothing shows that one is missing. Some libraries let idle groups sleep. */
+        /** The leader is silent, but there is no sign of failure. Some libraries quiesce idle groups. */
         @SerializedName("quiet")
         QUIET,
-        /** The leader has stepped down, or it is silent while it is unreachable or others campaign. */
+        /** The leader has stepped down, or is silent and either unreachable or challenged by a candidate. */
         @SerializedName("leaderless")
         LEADERLESS;
 
@@ -54,19 +54,19 @@ public record RaftStatus(
     }
 
     /**
-     * How many voters take part.
+     * Voter availability.
      *
-     * @param connected those that are reachable, and are not known to leave the leader without a response
-     * @param tolerates how many more of them may fail; negative if so many are missing
-     * @param assumed whether it is only assumed that no member is a learner
+     * @param connected the number of voters that are reachable and not known to be unresponsive
+     * @param tolerates the number of additional failures tolerated; negative if the quorum is lost
+     * @param assumed whether the voters are unknown and every member is assumed to be one
      */
     public record Quorum(int voters, int needed, int connected, int tolerates, boolean assumed) {}
 
     /**
-     * How far a follower is.
+     * A follower's replication progress.
      *
-     * @param lagEntries how many committed entries it has not confirmed
-     * @param lagSeconds since the first of these was committed
+     * @param lagEntries the number of committed entries that the follower has not acknowledged
+     * @param lagSeconds the time since the oldest of those entries was committed
      */
     public record Follower(
             MemberId member,
@@ -76,14 +76,14 @@ public record RaftStatus(
             Optional<Double> lagSeconds) {}
 
     /**
-     * The way from one leader to the next.
+     * An election, covering all campaigns until the group has a leader again.
      *
-     * @param outcome {@code open}, {@code won}, or {@code failed} if the previous leader has kept its term
-     * @param initiator the first candidate; empty if no request for a vote passed here
-     * @param transfer whether the leader had asked the initiator to take over
-     * @param silentSeconds how long the previous leader had been silent at the start
-     * @param winner the leader afterwards; empty while the election is open
-     * @param campaigns in how many terms a member has asked for votes
+     * @param outcome {@code open}, {@code won}, or {@code failed} if the previous leader kept its term
+     * @param initiator the first candidate, or empty if no vote request was observed
+     * @param transfer whether the election is a leadership transfer
+     * @param silentSeconds how long the previous leader had been silent when the election began
+     * @param winner the resulting leader, or empty while the election is open
+     * @param campaigns the number of terms in which votes were requested
      */
     public record Election(
             String group,
@@ -99,10 +99,10 @@ public record RaftStatus(
             long campaigns) {}
 
     /**
-     * A time in which a member was unreachable.
+     * A period during which a member was unreachable.
      *
      * @param from the members that could not reach it
-     * @param interruptions how often it was lost in quick succession
+     * @param interruptions the number of closely spaced failures merged into this outage
      */
     public record Outage(
             MemberId member,
@@ -115,11 +115,11 @@ public record RaftStatus(
     /**
      * A summary of all groups.
      *
-     * @param count how many groups have had a message in the last five minutes, not counting group 0
-     * @param untrackedMessages messages that were ignored, because there were too many groups
-     * @param leaders how many groups each member leads
-     * @param withoutLeader the groups that have been without one for longest
-     * @param mostLag the followers that have lagged for longest
+     * @param count the number of groups active in the last five minutes, excluding group 0
+     * @param untrackedMessages the number of messages ignored because the group limit was reached
+     * @param leaders the number of groups led by each member
+     * @param withoutLeader the groups that have been leaderless longest
+     * @param mostLag the followers with the highest lag
      */
     public record Groups(
             int count,
@@ -132,10 +132,10 @@ public record RaftStatus(
     /** A group without a leader. */
     public record Leaderless(String group, Optional<MemberId> lastLeader, double silentSeconds) {}
 
-    /** A follower that lags in a group. */
+    /** A lagging follower in a group. */
     public record Lag(String group, MemberId member, long lagEntries, double lagSeconds) {}
 
-    /** Nanoseconds as seconds, to the millisecond. */
+    /** Converts nanoseconds to seconds, rounded to the millisecond. */
     static double seconds(long nanos) {
         return Math.round(nanos / 1e6) / 1e3;
     }

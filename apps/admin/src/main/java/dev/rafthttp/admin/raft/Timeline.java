@@ -7,16 +7,16 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** The newest elections of all groups. Any thread. Guarded by its own lock, under which no other is taken. */
+/** The most recent elections in all groups. Thread-safe. No other lock is acquired while holding this object's lock. */
 final class Timeline {
 
-    /** They are part of a status that the dashboard reads every second. */
+    /** Bounds the size of the status, which the dashboard polls every second. */
     static final int MAX_ELECTIONS = 32;
 
     private final Deque<ObservedElection> elections = new ArrayDeque<>();
     private final LongAdder won = new LongAdder();
 
-    /** @param silentNanos since the last message of the previous leader */
+    /** @param silentNanos the time since the previous leader's last message */
     ObservedElection begin(long group, @Nullable MemberId previousLeader, long silentNanos) {
         ObservedElection election = new ObservedElection(group, previousLeader, silentNanos);
         synchronized (this) {
@@ -28,7 +28,7 @@ final class Timeline {
         return election;
     }
 
-    /** A leader has begun a new term. */
+    /** Counts a successful election. */
     void won() {
         won.increment();
     }
@@ -37,7 +37,7 @@ final class Timeline {
         return won.sum();
     }
 
-    /** The newest first. */
+    /** Returns the elections, newest first. */
     List<RaftStatus.Election> status() {
         List<ObservedElection> all;
         synchronized (this) {

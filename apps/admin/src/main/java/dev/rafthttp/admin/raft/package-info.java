@@ -1,4 +1,4 @@
-/** Infers leader, term, commit index, lag and elections from the messages that pass a sidecar or relay. */
+/** Infers the leader, term, commit index, lag and elections from the messages that pass through a sidecar or relay. */
 @NullMarked
 package dev.rafthttp.admin.raft;
 

@@ -26,24 +26,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shows passing messages to a {@link SafetyChecker}, if {@code --check-safety} is given, and tells each violation: in the log, as
- * an event, as a metric, and at {@code GET /v1/safety}. {@code DELETE /v1/safety} forgets everything. Any thread.
+ * Feeds messages to a {@link SafetyChecker} if {@code --check-safety} is set. Reports violations in the log, the event
+ * stream, the metrics and {@code GET /v1/safety}. {@code DELETE /v1/safety} resets the checker. Thread-safe.
  */
 public final class SafetyWatch {
-    /** The path in the API. */
     public static final String PATH = "/v1/safety";
 
     private static final Logger LOG = LoggerFactory.getLogger(SafetyWatch.class);
 
-    /** Empty if nothing is checked. */
+    /** Empty if safety checking is disabled. */
     private final Optional<SafetyChecker> checker;
 
     private final EventLog.Buffer events;
     private final Map<SafetyProperty, LongAdder> counts = new EnumMap<>(SafetyProperty.class);
 
     /**
-     * @param experiment whether anything is checked
-     * @param log receives the events
+     * @param experiment determines whether safety checking is enabled
+     * @param log receives the violation events
      */
     public SafetyWatch(Experiment experiment, EventLog log) {
         events = log.keepingAll();
@@ -58,7 +57,7 @@ public final class SafetyWatch {
         }
     }
 
-    /** Checks a message that passes. Does not block. */
+    /** Checks a message without blocking. */
     public void saw(RoutedMessage routed) {
         if (checker.isPresent()) {
             checker.get().saw(routed.group(), routed.message(), System.currentTimeMillis());
@@ -79,12 +78,12 @@ public final class SafetyWatch {
         events.add("safety-violation", violation);
     }
 
-    /** What was found so far; empty if nothing is checked. */
+    /** Returns the current report, or empty if safety checking is disabled. */
     public Optional<SafetyReport> report() {
         return checker.map(SafetyChecker::report);
     }
 
-    /** Adds metrics to others; none if nothing is checked. */
+    /** Returns the given collectors, plus the violation counter if safety checking is enabled. */
     public List<Collector> metrics(List<Collector> others) {
         List<Collector> all = new ArrayList<>(others);
         all.addAll(checker.map(checked -> List.of(Collectors.counter(
@@ -97,7 +96,6 @@ public final class SafetyWatch {
         return all;
     }
 
-    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD", "DELETE")) {
             return;

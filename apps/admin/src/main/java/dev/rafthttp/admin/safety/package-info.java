@@ -1,4 +1,4 @@
-/** Checks Raft's safety properties in the messages that pass a sidecar or relay. */
+/** Checks Raft's safety properties in the messages that pass through a sidecar or relay. */
 @NullMarked
 package dev.rafthttp.admin.safety;
 

@@ -21,11 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that keeps changes of the members that were made through the API. After a restart with the same options, the
- * process reads them again. The file holds members that were added or changed, which take precedence over the options,
- * and members that were removed. Or it holds all members, and those of the options no longer count. Not thread-safe.
+ * Persists membership changes made through the API, so that they survive a restart. The file contains either a delta
+ * (added, updated and removed members) that overrides the command-line options, or a complete member list that replaces
+ * them. Not thread-safe.
  *
- * @param <M> what is known of a member. Its JSON has the member's {@code id}
+ * @param <M> the member type, whose JSON must include an {@code id}
  */
 public final class ChangesFile<M> {
     private static final Logger LOG = LoggerFactory.getLogger(ChangesFile.class);
@@ -37,14 +37,14 @@ public final class ChangesFile<M> {
     private final BiFunction<MemberId, JsonObject, M> parse;
     private final Function<M, ?> document;
 
-    /** The content of the file. */
+    /** The JSON structure of the file. */
     private record Kept(ClusterId cluster, List<Object> put, Set<MemberId> removed, Optional<Boolean> whole) {}
 
     /**
      * @param path the file, which need not exist
-     * @param cluster the cluster of these members. A file of another cluster is refused
-     * @param parse reads a member. May throw whatever Gson and the project's parsers throw
-     * @param document makes the document of a member that {@link dev.rafthttp.admin.json.Documents} writes
+     * @param cluster the cluster ID; a file from another cluster is rejected
+     * @param parse parses a member; may throw the unchecked exceptions of Gson and the ID and URL parsers
+     * @param document converts a member to an object that {@link dev.rafthttp.admin.json.Documents} can serialize
      */
     public ChangesFile(
             Path path, ClusterId cluster, BiFunction<MemberId, JsonObject, M> parse, Function<M, ?> document) {
@@ -56,25 +56,25 @@ public final class ChangesFile<M> {
     }
 
     /**
-     * The changes.
+     * A set of membership changes.
      *
-     * @param <M> what is known of a member
-     * @param put members that were added or changed
-     * @param removed members that were removed
-     * @param isWhole whether {@code put} has all members, so that those of the options no longer count
+     * @param <M> the member type
+     * @param put the added or updated members
+     * @param removed the removed members
+     * @param isWhole whether {@code put} is the complete member list and replaces the configured one
      */
     public record Changes<M>(Map<MemberId, M> put, Set<MemberId> removed, boolean isWhole) {
-        /** No changes yet. */
+        /** Returns an empty set of changes. */
         public static <M> Changes<M> none() {
             return new Changes<>(new LinkedHashMap<>(), new LinkedHashSet<>(), false);
         }
 
-        /** All members, in place of those of the options. */
+        /** Returns a complete member list that replaces the configured one. */
         public static <M> Changes<M> whole(Map<MemberId, M> members, Set<MemberId> removed) {
             return new Changes<>(new LinkedHashMap<>(members), new LinkedHashSet<>(removed), true);
         }
 
-        /** A copy in which a member is added or changed, even if it had been removed. */
+        /** Returns a copy that adds or updates a member, clearing any earlier removal. */
         public Changes<M> with(MemberId id, M member) {
             Changes<M> copy = copy();
             copy.put.put(id, member);
@@ -82,7 +82,7 @@ public final class ChangesFile<M> {
             return copy;
         }
 
-        /** A copy in which a member is removed. */
+        /** Returns a copy that marks a member as removed. */
         public Changes<M> without(MemberId id) {
             Changes<M> copy = copy();
             copy.put.remove(id);
@@ -90,7 +90,7 @@ public final class ChangesFile<M> {
             return copy;
         }
 
-        /** A copy that says nothing about a member. */
+        /** Returns a copy without any record of a member. */
         public Changes<M> forgetting(MemberId id) {
             Changes<M> copy = without(id);
             copy.removed.remove(id);
@@ -103,17 +103,17 @@ public final class ChangesFile<M> {
     }
 
     /**
-     * Reads the file. Returns no changes if there is none.
+     * Reads the changes, which are empty if the file does not exist.
      *
-     * @throws StateFileException if the file cannot be understood, or belongs to another cluster
+     * @throws StateFileException if the file is invalid or belongs to another cluster
      */
     public Changes<M> read() {
         return file.read(this::changes).orElseGet(Changes::none);
     }
 
     /**
-     * Warns of members that the options name, and that the file lists as removed. That is right after a removal, and wrong after the
-     * cluster has been restored from an earlier backup.
+     * Logs a warning for each configured member that is recorded as removed. This is expected after a removal, but
+     * indicates a stale file after a restore from backup.
      */
     public void warnOfRemoved(Changes<M> changes, Collection<MemberId> configured) {
         for (MemberId id : configured) {
@@ -144,9 +144,7 @@ public final class ChangesFile<M> {
         return changes;
     }
 
-    /**
-     * Refuses the file of another cluster. Its members could not be told apart by their IDs, which users may choose.
-     */
+    /** Rejects a file from another cluster. Member IDs can be user-assigned, so they do not identify the cluster. */
     private void checkCluster(ClusterId kept) {
         if (!kept.equals(cluster)) {
             throw new StateFileException(
@@ -157,9 +155,9 @@ public final class ChangesFile<M> {
     }
 
     /**
-     * Replaces the file, in one step, durably. Call before the changes take effect.
+     * Replaces the file atomically and durably. Call before applying the changes.
      *
-     * @throws StateFileException if it cannot be written
+     * @throws StateFileException if the file cannot be written
      */
     public void write(Changes<M> changes) {
         List<Object> put = new ArrayList<>();

@@ -15,42 +15,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directories that a command writes to. It locks them for as long as it runs, and removes those
- * that it has created if it never gets to run. Used by one thread.
+ * Locks a command's working directories for its lifetime, and deletes newly created ones if startup fails. Not
+ * thread-safe.
  */
 public final class Directories implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Directories.class);
 
-    /** The option that names the directory for changes made through the API. Errors quote it. */
+    /** The command-line option for the state directory. */
     public static final String STATE_DIR = "--state-dir";
 
-    /** The option that names the directory for received snapshots. Errors quote it. */
+    /** The command-line option for the snapshot directory. */
     public static final String SNAPSHOT_DIR = "--snapshot-dir";
 
     private final String holder;
     private final List<DirectoryLock> locks = new ArrayList<>();
 
-    /** The directories that did not exist before, each ahead of its parent. Empty once the command has started. */
+    /** Newly created directories, children before parents. Cleared once the command has started. */
     private final Deque<Path> created = new ArrayDeque<>();
 
-    /** @param holder the name of this command, which other processes are told if they want one of its directories */
+    /** @param holder the command name, reported to other processes that try to lock the same directory */
     public Directories(String holder) {
         this.holder = holder;
     }
 
-    /**
-     * The directory that a command uses for a member or a cluster if no option names another: {@code ./ID.rafthttp/NAME}.
-     */
+    /** Returns the default directory for a member or cluster: {@code ./ID.rafthttp/NAME}. */
     public static Path usual(Object id, String name) {
         return Path.of(".", id + ".rafthttp", name);
     }
 
     /**
-     * Locks a directory, and creates it if it does not exist. Several options may name the same directory.
+     * Locks a directory, creating it if necessary. Several options may refer to the same directory.
      *
-     * @param option the option that names it
-     * @return the directory, absolute and without symbolic links
-     * @throws CannotRunException if another process has locked it, or it cannot be created or written
+     * @param option the option name, for error messages
+     * @return the real path of the directory
+     * @throws CannotRunException if the directory is locked by another process, or cannot be created or written
      */
     public Path take(String option, Path folder) {
         try {
@@ -84,14 +82,14 @@ public final class Directories implements AutoCloseable {
         }
     }
 
-    /** Keeps the directories that were created. Call when the command has started. */
+    /** Prevents {@link #close} from deleting the newly created directories. Call after a successful startup. */
     public void keep() {
         created.clear();
     }
 
     @Override
     public void close() {
-        // While they are still locked, so that no other process has begun to use them.
+        // Delete before unlocking, so that no other process can have started using them.
         created.forEach(this::removeIfUnused);
         created.clear();
         for (DirectoryLock lock : locks) {
@@ -103,7 +101,7 @@ public final class Directories implements AutoCloseable {
         }
     }
 
-    /** Never deletes content: another process may have put its own files below a new directory. */
+    /** Deletes a directory if it contains at most the lock file. Another process may have created files in it. */
     private void removeIfUnused(Path directory) {
         try {
             Path real = directory.toRealPath();
@@ -117,7 +115,7 @@ public final class Directories implements AutoCloseable {
             }
             Files.delete(real);
         } catch (IOException e) {
-            // It could not be created in the first place, or another process uses it by now.
+            // The directory was never created, or another process now uses it.
             LOG.debug("{} is not removed", directory, e);
         }
     }

@@ -3,7 +3,7 @@ package dev.rafthttp.admin.state;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The directory has been locked by another user of {@link DirectoryLock}. */
+/** Thrown when a directory is already locked by another {@link DirectoryLock}. */
 public final class DirectoryInUseException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -12,19 +12,17 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Makes sure that only one user has a directory at a time, from {@link #take} until {@link #close}. This holds between
- * processes, and also within one process.
+ * An exclusive lock on a directory, both across processes and within this process.
  *
- * <p>It uses a lock of the operating system on the file {@code rafthttp.lock} in the directory, so the lock ends with the
- * process. The file stays. It names the present or last holder.
+ * <p>Uses an OS file lock on {@code rafthttp.lock} in the directory, so the lock is released when the process exits.
+ * The file is left in place and identifies the current or last holder.
  */
 public final class DirectoryLock implements AutoCloseable {
     static final String NAME = "rafthttp.lock";
 
     /**
-     * The directories that this process has locked, with their holders. A POSIX lock belongs to the whole process, and ends
-     * when any file descriptor of the file is closed. So the file of a locked directory must not even be opened again in
-     * this process.
+     * The directories locked by this process, and their holders. A POSIX lock is process-wide and is released when any
+     * descriptor for the file is closed, so this process must not reopen a lock file that it holds.
      */
     private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
 
@@ -37,10 +35,10 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Locks a directory. Creates it if it does not exist.
+     * Locks a directory, creating it if necessary.
      *
-     * @param holder the name of the holder, for the errors of others
-     * @throws DirectoryInUseException if the directory is already locked. The message names the holder
+     * @param holder the holder's name, reported to others that try to acquire the lock
+     * @throws DirectoryInUseException if the directory is already locked
      * @throws IOException if the directory cannot be created or written
      */
     public static DirectoryLock take(Path folder, String holder) throws IOException {
@@ -59,7 +57,7 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    /** Creates a directory and its missing parents so that they survive a power failure. */
+    /** Durably creates a directory and any missing parents. */
     static void create(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null && !Files.isDirectory(directory)) {
@@ -69,7 +67,7 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    /** Makes the names in a directory durable. Only POSIX systems need this, and allow it. */
+    /** Flushes directory entries to disk. This is only required, and only supported, on POSIX systems. */
     static void sync(Path directory) throws IOException {
         if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             try (FileChannel opened = FileChannel.open(directory)) {
@@ -95,7 +93,7 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    /** The holder's name. The file is empty for a moment after it has been locked. */
+    /** Reads the holder's name. The file is briefly empty right after it is locked. */
     private static String text(FileChannel channel) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(1 << 10);
         channel.read(bytes, 0);
@@ -103,15 +101,15 @@ public final class DirectoryLock implements AutoCloseable {
         return text.isEmpty() ? "another process" : text;
     }
 
-    /** The directory, absolute and without symbolic links. */
+    /** Returns the real path of the directory. */
     public Path folder() {
         return folder;
     }
 
     /**
-     * Releases the directory.
+     * Releases the lock.
      *
-     * @throws IOException if the file of the lock cannot be closed
+     * @throws IOException if the lock file cannot be closed
      */
     @Override
     public synchronized void close() throws IOException {
@@ -119,7 +117,7 @@ public final class DirectoryLock implements AutoCloseable {
             try {
                 channel.close();
             } finally {
-                // Removed last, so that the next holder in this process finds the system's lock free.
+                // Remove last, so that the OS lock is already released for the next holder in this process.
                 HELD.remove(folder);
             }
         }

@@ -19,9 +19,9 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** A file with one JSON object, which is always replaced as a whole. Not thread-safe. */
+/** A file that contains one JSON object and is replaced atomically. Not thread-safe. */
 public final class JsonFile {
-    /** Thousands of members, or tens of thousands of removed ones. */
+    /** Enough for thousands of members, or tens of thousands of removed IDs. */
     private static final int MAX_BYTES = 1 << 20;
 
     private final Path file;
@@ -31,10 +31,10 @@ public final class JsonFile {
     }
 
     /**
-     * Reads the file; empty if there is none.
+     * Reads the file, or returns empty if it does not exist.
      *
-     * @param understand reads the object. May throw whatever Gson and the project's parsers throw
-     * @throws StateFileException if the file cannot be understood
+     * @param understand converts the object; may throw the unchecked exceptions of Gson and the ID and URL parsers
+     * @throws StateFileException if the file is unreadable or invalid
      */
     public <T> Optional<T> read(Function<JsonObject, T> understand) {
         try {
@@ -66,7 +66,7 @@ public final class JsonFile {
         }
     }
 
-    /** A field that the file must have, for the function that {@link #read} calls. */
+    /** Returns a required field. For use by the function passed to {@link #read}. */
     public static JsonElement required(JsonObject object, String key) {
         if (!object.has(key)) {
             throw new IllegalArgumentException("\"" + key + "\" is missing");
@@ -75,9 +75,9 @@ public final class JsonFile {
     }
 
     /**
-     * Replaces the file, in one step. The new one is durable when this method returns.
+     * Replaces the file atomically. The new content is durable when this method returns.
      *
-     * @throws StateFileException if it cannot be written
+     * @throws StateFileException if the file cannot be written
      */
     public void write(Object document) {
         Path temporary = file.resolveSibling(file.getFileName() + ".new");

@@ -1,4 +1,4 @@
-/** Files that keep changes made through the API. */
+/** Persistence for changes made through the API, and directory locking. */
 @NullMarked
 package dev.rafthttp.admin.state;
 

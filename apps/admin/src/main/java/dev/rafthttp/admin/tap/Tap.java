@@ -20,17 +20,15 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.SerializedExecutor;
 
 /**
- * {@code GET /v1/tap}: shows passing messages to any number of readers. {@link TapFilter} selects the messages. The
- * lines are text, or JSON if the request accepts JSON.
+ * Serves {@code GET /v1/tap}, which streams the messages selected by a {@link TapFilter} as lines of text or JSON.
  *
- * <p>Without a reader, a message costs next to nothing. With a reader, the message is put into a bounded queue, and
- * the server's threads format it. A slow reader misses messages, and is told how many.
+ * <p>The overhead is negligible without readers. Each reader has a bounded queue, and server threads format the
+ * messages. A slow reader misses messages and receives the number missed.
  */
 public final class Tap {
-    /** The path of the tap in the API. */
     public static final String PATH = "/v1/tap";
 
-    /** A write for each message and reader would cost more than all else that happens to the message. */
+    /** Batching delay. One write per message and reader would dominate the cost of forwarding the message. */
     private static final long PAUSE_MILLIS = 5;
 
     private static final String TEXT = "text/plain";
@@ -41,22 +39,22 @@ public final class Tap {
     private final Set<TapQueue> queues = ConcurrentHashMap.newKeySet();
     private volatile boolean isTapped;
 
-    /** Shows messages to readers only. */
+    /** Creates a tap without an additional observer. */
     public Tap() {
         this(any -> {});
     }
 
-    /** @param watch sees every message, before the readers. Must not block */
+    /** @param watch receives every message before the readers; must not block */
     public Tap(Consumer<RoutedMessage> watch) {
         this.watch = watch;
     }
 
-    /** Shows a message of no group to the readers. */
+    /** Publishes an ungrouped message to the readers. */
     public void saw(Message message) {
         saw(RoutedMessage.of(message));
     }
 
-    /** Shows a message to the readers. Any thread. Does not block. */
+    /** Publishes a message to the readers. Thread-safe and non-blocking. */
     public void saw(RoutedMessage message) {
         watch.accept(message);
         if (isTapped) {
@@ -65,8 +63,8 @@ public final class Tap {
     }
 
     /**
-     * Makes the pages of all readers one after the other, so that they use one core at most, and each a moment after the first message
-     * that it contains.
+     * Returns an executor that formats pages after the batching delay. Tasks are serialized, so all readers together
+     * use at most one core.
      */
     private Executor pageMaker(Components server) {
         return task -> server.getScheduler()
@@ -76,7 +74,6 @@ public final class Tap {
                         TimeUnit.MILLISECONDS);
     }
 
-    /** Handles a request. */
     public void handle(Request request, Response response, Callback callback) {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             return;
@@ -114,7 +111,7 @@ public final class Tap {
         isTapped = !queues.isEmpty();
     }
 
-    /** Ends all responses. */
+    /** Completes all open responses. */
     public void close() {
         queues.forEach(TapQueue::end);
     }

@@ -11,12 +11,12 @@ import org.eclipse.jetty.util.Fields;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the messages that a reader of the tap sees.
+ * Selects the messages for a tap reader.
  *
- * @param from only messages from this member; empty for all
- * @param to only messages to this member; empty for all
- * @param group only messages of this group, or with 0 of none; empty for all
- * @param type only messages of this type; null for all
+ * @param from the sender, or empty to match any
+ * @param to the receiver, or empty to match any
+ * @param group the group, 0 for ungrouped messages, or empty to match any
+ * @param type the message type, or null to match any
  */
 record TapFilter(
         OptionalLong from,
@@ -26,9 +26,9 @@ record TapFilter(
     private static final Set<String> NAMES = Set.of("from", "to", "group", "type");
 
     /**
-     * Reads a query.
+     * Parses the query parameters.
      *
-     * @throws IllegalArgumentException if a value is wrong. It tells what was expected
+     * @throws IllegalArgumentException if a parameter is unknown or invalid
      */
     static TapFilter of(Fields query) {
         Set<String> unknown = new TreeSet<>(query.getNames());

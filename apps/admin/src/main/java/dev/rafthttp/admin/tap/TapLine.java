@@ -6,9 +6,9 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import java.time.Instant;
 
-/** The format of the tap's lines. */
+/** The tap's output formats. */
 enum TapLine {
-    /** Text in columns. */
+    /** Column-aligned text. */
     TEXT {
         @Override
         String of(Instant time, RoutedMessage routed) {
@@ -20,7 +20,7 @@ enum TapLine {
             return "… " + messages + " messages missed: they came faster than they were read";
         }
     },
-    /** A JSON object with the whole message. */
+    /** One JSON object per line, containing the entire message. */
     JSON {
         @Override
         String of(Instant time, RoutedMessage routed) {

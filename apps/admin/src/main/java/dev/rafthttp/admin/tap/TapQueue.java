@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that wait for one reader of the tap. Bounded in number and in bytes. Messages that do not fit are only
- * counted. Any thread may add messages. The thread that writes the response takes them.
+ * The message queue for one tap reader, bounded by count and by size. Messages that do not fit are counted and dropped.
+ * Any thread may add messages; the thread that writes the response drains them.
  */
 final class TapQueue implements PagedResponse.Pages {
-    /** As many messages as pass in a hundredth of a second at full speed. This is enough to see the order of events. */
+    /** About 10 ms of traffic at full speed, which is enough to show the order of events. */
     static final int MAX_MESSAGES = 4096;
 
     static final long MAX_BYTES = 4L << 20;
@@ -25,12 +25,12 @@ final class TapQueue implements PagedResponse.Pages {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private long bytes;
 
-    /** How many messages found the queue full since the last one that it took. */
+    /** Messages dropped since the last enqueued message. */
     private long missed;
 
     private volatile @Nullable PagedResponse reader;
 
-    /** A message, and the number of messages that were missed before it. */
+    /** A queued message and the number of messages dropped immediately before it. */
     private record Waiting(Instant time, RoutedMessage message, long missedBefore) {}
 
     TapQueue(TapFilter filter, TapLine line) {
@@ -38,12 +38,12 @@ final class TapQueue implements PagedResponse.Pages {
         this.line = line;
     }
 
-    /** Sets the response that is signalled when messages come. */
+    /** Sets the response to signal when messages are added. */
     void reader(PagedResponse response) {
         reader = response;
     }
 
-    /** Adds a message if the reader has asked for it. */
+    /** Enqueues a message if it matches the filter. */
     void add(RoutedMessage message) {
         if (!filter.shows(message)) {
             return;
@@ -51,7 +51,7 @@ final class TapQueue implements PagedResponse.Pages {
         int size = DecodedSize.weight(message.message());
         synchronized (this) {
             if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
-                // The next page reports it, and the waiting messages have already asked for that page.
+                // No signal needed: the queued messages have already triggered the page that reports this drop.
                 missed++;
                 return;
             }

@@ -1,4 +1,4 @@
-/** The tap shows the messages that pass through a sidecar or relay: the API, and the command {@code rafthttp tap}. */
+/** The tap API, which streams the messages that pass through a sidecar or relay to {@code rafthttp tap}. */
 @NullMarked
 package dev.rafthttp.admin.tap;
 

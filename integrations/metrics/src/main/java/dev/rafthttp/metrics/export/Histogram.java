@@ -4,7 +4,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Counts durations in etcd's buckets, each twice as wide as the one before. Guarded by its own lock. */
+/** A duration histogram with etcd's exponential buckets (factor 2). Thread-safe. */
 final class Histogram implements Supplier<Reading> {
     private final NavigableMap<Double, Long> buckets = new TreeMap<>();
     private double seconds;
@@ -16,12 +16,12 @@ final class Histogram implements Supplier<Reading> {
         buckets.put(Double.POSITIVE_INFINITY, 0L);
     }
 
-    /** From 0.1 ms to 3.3 s. */
+    /** Creates a histogram with buckets from 0.1 ms to 3.3 s. */
     static Histogram ofRoundTrips() {
         return new Histogram(0.0001, 16);
     }
 
-    /** From 0.1 s to 51 s. */
+    /** Creates a histogram with buckets from 0.1 s to 51 s. */
     static Histogram ofSnapshots() {
         return new Histogram(0.1, 10);
     }

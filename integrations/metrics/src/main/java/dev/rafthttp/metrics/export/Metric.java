@@ -9,10 +9,10 @@ import io.prometheus.metrics.model.registry.MetricType;
 import java.util.List;
 
 /**
- * The metrics of a transport, as docs/reference/metrics.md lists them.
+ * The transport metrics documented in docs/reference/metrics.md.
  *
- * <p>etcd's metrics keep their names and labels, so that its dashboards and alerts work. Those whose names break
- * Prometheus's rule about the suffix {@code _total} are untyped.
+ * <p>etcd's metrics keep their names and labels for compatibility with its dashboards and alerts. Those that violate
+ * the Prometheus {@code _total} suffix convention are exported as untyped.
  */
 enum Metric {
     ACTIVE_PEERS(GAUGE, "etcd_network_active_peers", Labels.LOCAL_REMOTE, "1 while the peer is active, otherwise 0"),
@@ -138,7 +138,7 @@ enum Metric {
 
     final MetricType type;
 
-    /** With all suffixes, as Prometheus shows it. */
+    /** The exported name, including all suffixes. */
     final String fullName;
 
     final String help;
@@ -174,7 +174,7 @@ enum Metric {
         return List.of(labels.names.split(",", -1));
     }
 
-    /** The name without a suffix that the metrics library adds itself. */
+    /** Returns the name without a suffix that the metrics library appends itself. */
     String nameWithout(String suffix) {
         return fullName.endsWith(suffix) ? fullName.substring(0, fullName.length() - suffix.length()) : fullName;
     }

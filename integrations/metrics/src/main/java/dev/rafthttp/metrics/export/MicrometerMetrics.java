@@ -16,25 +16,25 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The metrics of a transport for Micrometer. Their names are those of docs/reference/metrics.md, without the suffixes
- * {@code _total} of counters and {@code _seconds} of histograms, which Micrometer's registry for Prometheus adds.
- * Histograms have a count and a sum, but no buckets.
+ * Exports transport metrics to Micrometer. The names match docs/reference/metrics.md, minus the {@code _total} and
+ * {@code _seconds} suffixes that Micrometer's Prometheus registry appends to counters and histograms. Histograms have a
+ * count and a sum, but no buckets.
  */
-@SuppressWarnings("exports") // Micrometer is optional: whoever uses this class requires it.
+@SuppressWarnings("exports") // Micrometer is optional, so users of this class must require it themselves.
 public final class MicrometerMetrics {
     private MicrometerMetrics() {}
 
     /**
-     * The metrics of one transport, for its builder. Several transports need a registry each, because etcd's labels do
-     * not tell them apart.
+     * Returns a listener that publishes one transport's metrics; pass it to the transport's builder. Use a separate
+     * registry for each transport, because etcd's labels do not distinguish transports.
      *
-     * @param local the transport's own member
+     * @param local the transport's local member
      */
     public static TransportListener in(MeterRegistry registry, MemberId local) {
         return new TransportMeters(local, new SeriesTable(new Meters(registry)));
     }
 
-    /** Keeps a meter registered for each series. Guarded by the lock of the table. */
+    /** Registers one meter per series. Guarded by the table's lock. */
     private static final class Meters implements SeriesTable.Listener {
         private final MeterRegistry registry;
         private final Map<Series, Meter> meters = new HashMap<>();
@@ -56,7 +56,7 @@ public final class MicrometerMetrics {
             }
         }
 
-        /** Micrometer refers to the second argument only weakly, so the functions capture it. */
+        /** Micrometer holds the state object weakly, so the lambdas capture it to keep it alive. */
         private Meter register(Metric metric, List<Tag> tags, Supplier<Reading> value) {
             return switch (metric.type) {
                 case HISTOGRAM ->

@@ -26,10 +26,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the series of one peer, from when it is started until it is closed. What the peer's status has is read from
- * there; only the rest is counted here.
+ * Publishes a peer's series while the peer is running. Values available in the peer's status are read from it; the rest
+ * are counted here.
  *
- * <p>Any thread. Its lock is taken only when series are added or removed.
+ * <p>Thread-safe. The lock is acquired only to add or remove series.
  */
 final class PeerMeters implements PeerListener {
     private static final int TYPES = MessageType.values().length;
@@ -53,7 +53,7 @@ final class PeerMeters implements PeerListener {
     private final LongAdder allSentBytes;
     private final LongAdder allReceivedBytes;
 
-    /** @param peerCount is given 1 when the series are published, and -1 when they are removed */
+    /** @param peerCount called with 1 when the series are published and with -1 when they are removed */
     PeerMeters(MemberId local, MemberId peer, SeriesTable table, IntConsumer peerCount) {
         this.local = local;
         this.peer = peer;
@@ -75,7 +75,7 @@ final class PeerMeters implements PeerListener {
         addZeroCounters();
     }
 
-    /** Prometheus's {@code increase} misses the first event of a series that does not begin at 0. */
+    /** Initializes counters to 0. Otherwise the Prometheus {@code increase} function misses their first increment. */
     private void addZeroCounters() {
         Stream.of(
                         Metric.SEND_FAILURES,
@@ -230,7 +230,7 @@ final class PeerMeters implements PeerListener {
         return counter(metric, local, peer, lane.label());
     }
 
-    /** The counter of a series, which is added on first use. */
+    /** Returns the counter for a series, creating it on first use. */
     private LongAdder counter(Metric metric, Object... labels) {
         return counters.computeIfAbsent(Series.of(metric, labels), series -> {
             LongAdder counter = new LongAdder();
@@ -262,7 +262,7 @@ final class PeerMeters implements PeerListener {
         return value ? 1 : 0;
     }
 
-    /** The counters of a metric by lane and type. On the message path, so they are found without allocation. */
+    /** Caches a metric's counters by lane and type, to avoid allocation on the message path. */
     private final class ByType {
         private final Metric metric;
         private final AtomicReferenceArray<@Nullable LongAdder> cache =

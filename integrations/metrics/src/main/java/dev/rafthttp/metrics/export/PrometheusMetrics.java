@@ -27,21 +27,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The metrics of transports for Prometheus, which docs/reference/metrics.md lists. Any thread.
+ * Exports the transport metrics listed in docs/reference/metrics.md to Prometheus. Thread-safe.
  *
- * <p>The series of a peer disappear when the peer is removed, and so do those of a transport without peers.
+ * <p>A peer's series are removed with the peer. A transport's series are removed with its last peer.
  */
 public final class PrometheusMetrics implements MultiCollector {
     private final SeriesTable table = new SeriesTable(new SeriesTable.Listener() {});
 
-    /** Makes metrics that are in no registry yet. */
+    /** Creates an unregistered collector. */
     public PrometheusMetrics() {}
 
     /**
-     * Makes metrics, and adds them to a registry. A registry can have them only once; {@link #of} is for several
-     * transports.
+     * Creates and registers a collector. A registry allows only one; call {@link #of} on it for each transport.
      *
-     * @throws IllegalArgumentException if the registry has such metrics
+     * @throws IllegalArgumentException if the metrics are already registered
      */
     public static PrometheusMetrics in(PrometheusRegistry registry) {
         PrometheusMetrics metrics = new PrometheusMetrics();
@@ -50,9 +49,9 @@ public final class PrometheusMetrics implements MultiCollector {
     }
 
     /**
-     * The metrics of one transport, for its builder.
+     * Returns a listener that publishes one transport's metrics; pass it to the transport's builder.
      *
-     * @param local the transport's own member
+     * @param local the transport's local member
      */
     public TransportListener of(MemberId local) {
         return new TransportMeters(local, table);
@@ -94,7 +93,7 @@ public final class PrometheusMetrics implements MultiCollector {
 
     private static HistogramDataPointSnapshot histogram(Labels labels, Reading reading) {
         Map<Double, Long> buckets = new TreeMap<>(reading.buckets());
-        // A series that has just been removed has no buckets.
+        // A concurrently removed series has no buckets.
         buckets.putIfAbsent(Double.POSITIVE_INFINITY, 0L);
         return HistogramDataPointSnapshot.builder()
                 .labels(labels)

@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The value of a series at one moment.
+ * A sample of a series.
  *
- * @param value for a histogram, the sum in seconds
- * @param buckets for a histogram, the count of each bucket by its upper bound in seconds; otherwise empty
+ * @param value the current value, or the sum in seconds for a histogram
+ * @param buckets the histogram counts by upper bound in seconds, or empty for other metric types
  */
 record Reading(double value, Map<Double, Long> buckets) {
     static Reading of(double value) {

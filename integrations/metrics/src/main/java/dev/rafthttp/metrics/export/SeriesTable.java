@@ -8,16 +8,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * The series that exist now, and the sources of their values. The sources of one series are summed: in a relay several
- * transports send to one member, and etcd's labels do not tell them apart.
+ * Maps the active series to their value sources. Sources of the same series are summed, because a relay has several
+ * transports that send to one member and etcd's labels do not distinguish them.
  *
- * <p>Any thread. Changed under its own lock, and read without one.
+ * <p>Thread-safe. Reads are lock-free; writes synchronize on the table.
  */
 final class SeriesTable {
     private final Map<Series, List<Supplier<Reading>>> sources = new ConcurrentHashMap<>();
     private final Listener listener;
 
-    /** For a metrics library that must know each series before it reads it. Called under the table's lock. */
+    /**
+     * Notifies metrics libraries that require series to be registered up front. Called while holding the table's lock.
+     */
     interface Listener {
         default void added(Series series, Supplier<Reading> value) {}
 

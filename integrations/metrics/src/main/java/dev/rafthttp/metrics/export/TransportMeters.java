@@ -10,7 +10,7 @@ import dev.rafthttp.spi.TransportListener;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/** Publishes the series of one transport while it has peers. Any thread. */
+/** Publishes a transport's series while it has peers. Thread-safe. */
 final class TransportMeters implements TransportListener {
     private final MemberId local;
     private final SeriesTable table;
@@ -30,7 +30,7 @@ final class TransportMeters implements TransportListener {
         return new PeerMeters(local, id, table, this::countPeers);
     }
 
-    /** One series for all unknown members, so that their number does not matter. */
+    /** All unknown members share one series, to bound the cardinality. */
     @Override
     public PeerListener forUnknown(MemberId id) {
         return new PeerListener() {

@@ -1,4 +1,4 @@
-/** What a transport counts, as metrics of Prometheus and of Micrometer. */
+/** Prometheus and Micrometer exporters for transport metrics. */
 @NullMarked
 package dev.rafthttp.metrics.export;
 
