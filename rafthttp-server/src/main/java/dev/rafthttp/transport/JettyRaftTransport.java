@@ -162,8 +162,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private @Nullable ReceiveBudget receiveBudget;
         private AccessLimits access = AccessLimits.DEFAULT;
         private @Nullable Executor executor;
-        @Nullable
-        EventLoop eventLoop;
+
+        @Nullable EventLoop eventLoop;
+
         private @Nullable ScheduledExecutorService scheduler;
 
         Builder(MemberId member, ClusterId cluster) {

@@ -254,8 +254,8 @@ class PeerTlsIT {
 
     @Test
     void shouldRefuseAPeerThatIsNotAllowedAndKeepTheStreamOfOneThatIs() {
-        TestMember one =
-                member(1, ca.mutual(folder, "one", "127.0.0.1").withAllowedPeers(AllowedPeers.ofCommonNames("one", "two")));
+        TestMember one = member(
+                1, ca.mutual(folder, "one", "127.0.0.1").withAllowedPeers(AllowedPeers.ofCommonNames("one", "two")));
         TestMember two = member(2, ca.mutual(folder, "two", "127.0.0.1"));
         TestMember three = member(3, ca.mutual(folder, "three", "127.0.0.1", "three.example.org"));
         one.transport().addPeer(two.id(), List.of(two.url()));

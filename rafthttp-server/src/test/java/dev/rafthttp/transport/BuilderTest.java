@@ -119,7 +119,9 @@ class BuilderTest {
                 error(b -> b.heartbeatCoalescing(ofSeconds(2)), "heartbeat coalescing is 2s: expected 0s to 1s"),
                 error(b -> b.snapshotRate(1), "snapshot rate is 1 bytes per second: expected at least 32768"),
                 error(b -> b.peer(MEMBER, "http://a:1"), "member 1 is this member itself"),
-                error(b -> b.advertisedUrls(List.of(URI.create("ftp://a:1"))), "peer URL \"ftp://a:1\" is not of the form"));
+                error(
+                        b -> b.advertisedUrls(List.of(URI.create("ftp://a:1"))),
+                        "peer URL \"ftp://a:1\" is not of the form"));
     }
 
     @ParameterizedTest

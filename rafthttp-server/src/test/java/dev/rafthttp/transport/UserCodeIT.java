@@ -218,7 +218,8 @@ class UserCodeIT {
     private JettyRaftTransport other(MemberId id, URI url) {
         JettyRaftTransport transport = builder(id, url)
                 .peer(A, urlA.toString())
-                .snapshotReceiver(new FileSnapshotStore(directory.resolve("others").resolve(id.toString())))
+                .snapshotReceiver(
+                        new FileSnapshotStore(directory.resolve("others").resolve(id.toString())))
                 .build(new RaftCallback() {
                     @Override
                     public CompletionStage<Void> process(Envelope envelope) {

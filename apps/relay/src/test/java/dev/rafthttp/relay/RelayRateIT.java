@@ -112,7 +112,9 @@ class RelayRateIT {
             }
 
             assertThat(forwarded.get(0).isHungUpOn()).isTrue();
-            forwarded.get(FEW.unauthenticatedConnections()).send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
+            forwarded
+                    .get(FEW.unauthenticatedConnections())
+                    .send("HTTP/1.1 204 No Content\nX-Etcd-Cluster-ID: cafe\n\n");
             assertThat(clients.get(FEW.unauthenticatedConnections()).headers()).startsWith("HTTP/1.1 204 ");
         } finally {
             clients.forEach(RawConnection::close);

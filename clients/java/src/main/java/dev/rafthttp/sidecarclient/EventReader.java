@@ -76,7 +76,8 @@ final class EventReader {
             case "peer-active" -> active.add(peer(data));
             case "peer-inactive" -> active.remove(peer(data));
             case "member-removed" ->
-                reports.removed(new RemovedMemberException(MemberId.parse(text(data, "reportedBy")), text(data, "reason")));
+                reports.removed(
+                        new RemovedMemberException(MemberId.parse(text(data, "reportedBy")), text(data, "reason")));
             default -> LOG.debug("event {}: {}", name, data);
         }
     }

@@ -50,10 +50,7 @@ class CoupledBatchesTest {
 
     private void closeStream() {
         manager.closeStream(
-                        REMOTE,
-                        StreamType.MESSAGE,
-                        Direction.OUTBOUND,
-                        new PeerUnreachableException("the other half is gone"));
+                REMOTE, StreamType.MESSAGE, Direction.OUTBOUND, new PeerUnreachableException("the other half is gone"));
     }
 
     private void awaitEvents(String... events) {

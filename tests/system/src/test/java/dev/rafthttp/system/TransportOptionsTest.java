@@ -152,7 +152,8 @@ class TransportOptionsTest {
         assertThat(transport(mutual + "--peer-crl-file=" + crl).tls()).contains(files.withCrl(crl));
         assertThat(transport(mutual + "--peer-tls-min-version=TLS1.3").tls())
                 .contains(files.withMinVersion(TlsVersion.TLS_1_3));
-        assertThat(transport(mutual + "--peer-cert-member-name=any").tls()).contains(files.withBinding(MemberBinding.NONE));
+        assertThat(transport(mutual + "--peer-cert-member-name=any").tls())
+                .contains(files.withBinding(MemberBinding.NONE));
     }
 
     @Test
@@ -162,6 +163,7 @@ class TransportOptionsTest {
         NodePeer b = parse(options).cluster().peers().get(0);
 
         assertThat(binding.describeExpectedNames(b.id(), b.urls())).isEqualTo("spiffe://example.org/b or CN=" + b.id());
-        assertThat(binding.describeExpectedNames(new MemberId(0xd), List.of())).isEqualTo("spiffe://example.org/d or CN=d");
+        assertThat(binding.describeExpectedNames(new MemberId(0xd), List.of()))
+                .isEqualTo("spiffe://example.org/d or CN=d");
     }
 }

@@ -161,8 +161,8 @@ public final class PeerTlsOptions {
         if (allowedCns != null) {
             restricted = tls.withAllowedPeers(from(ALLOWED_CN, allowedCns, cns -> new AllowedPeers(cns, List.of())));
         } else if (allowedHostnames != null) {
-            restricted =
-                    tls.withAllowedPeers(from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
+            restricted = tls.withAllowedPeers(
+                    from(ALLOWED_HOSTNAME, allowedHostnames, hosts -> new AllowedPeers(List.of(), hosts)));
         }
         if (memberNames == null) {
             return restricted;

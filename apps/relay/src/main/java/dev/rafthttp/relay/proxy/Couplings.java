@@ -256,7 +256,8 @@ final class Couplings {
                 }
                 if (!removals.isEmpty()) {
                     removals.computeIfPresent(
-                            proxied, (member, removal) -> removal.reportedBy().equals(Optional.of(peer)) ? null : removal);
+                            proxied,
+                            (member, removal) -> removal.reportedBy().equals(Optional.of(peer)) ? null : removal);
                 }
                 if (direction == Direction.INBOUND) {
                     tell(source(peer, type), Coupling::sourceOpened);

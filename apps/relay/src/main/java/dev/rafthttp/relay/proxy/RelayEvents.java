@@ -46,7 +46,8 @@ public final class RelayEvents implements Coupling.Listener {
 
     private record LaneDetached(MemberId from, MemberId to, String lane, String reason) {}
 
-    private record Delay(MemberId from, MemberId to, double score, long delayNanos, long baselineNanos, int lostStreams) {}
+    private record Delay(
+            MemberId from, MemberId to, double score, long delayNanos, long baselineNanos, int lostStreams) {}
 
     private record SnapshotEnded(MemberId from, MemberId to, String direction, boolean succeeded, long bytes) {}
 

@@ -134,7 +134,8 @@ public final class NodeAttachment {
             // Without groups, only a closed stream carries that news.
             StreamType type =
                     envelope.message().getType() == MessageType.MsgApp ? StreamType.MSGAPP : StreamType.MESSAGE;
-            transport.closeStream(envelope.peer(), type, Direction.INBOUND, new IOException("the node rejected a message"));
+            transport.closeStream(
+                    envelope.peer(), type, Direction.INBOUND, new IOException("the node rejected a message"));
         }
     }
 

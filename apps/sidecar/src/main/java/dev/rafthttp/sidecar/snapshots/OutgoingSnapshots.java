@@ -203,10 +203,7 @@ public final class OutgoingSnapshots implements LargeSnapshot.Factory {
                 }
             } catch (IOException e) {
                 outgoing.unsent()
-                        .add(
-                                DropReason.SPOOL_FAILED,
-                                routed,
-                                "cannot read the spooled snapshot: " + Failures.brief(e));
+                        .add(DropReason.SPOOL_FAILED, routed, "cannot read the spooled snapshot: " + Failures.brief(e));
             } finally {
                 close();
                 progress.withdrawn();

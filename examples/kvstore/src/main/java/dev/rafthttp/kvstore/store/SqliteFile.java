@@ -105,9 +105,7 @@ final class SqliteFile implements AutoCloseable {
             }
         } catch (IOException | SQLException failure) {
             throw new FatalException(
-                    path + " cannot be used as this member's disk, or another process uses it: "
-                            + failure,
-                    failure);
+                    path + " cannot be used as this member's disk, or another process uses it: " + failure, failure);
         }
     }
 
@@ -155,8 +153,7 @@ final class SqliteFile implements AutoCloseable {
                         + " in cluster " + cluster);
             }
         } catch (SQLException | InvalidProtocolBufferException failure) {
-            throw new FatalException(
-                    path + " cannot be used as this member's disk: " + failure, failure);
+            throw new FatalException(path + " cannot be used as this member's disk: " + failure, failure);
         }
     }
 

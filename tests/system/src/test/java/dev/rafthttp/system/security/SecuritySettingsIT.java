@@ -243,8 +243,7 @@ class SecuritySettingsIT {
         PeerTls serverOnly = PeerTls.of(own.certFile(), own.keyFile());
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
 
-        assertThatThrownBy(() ->
-                        builder.tls(serverOnly.withCrl(strict.crlFile().orElseThrow())))
+        assertThatThrownBy(() -> builder.tls(serverOnly.withCrl(strict.crlFile().orElseThrow())))
                 .hasMessageContaining("peers that dial need no certificate");
         assertThatThrownBy(() -> builder.tls(serverOnly.withBinding(MemberBinding.byName("CN={id}"))))
                 .hasMessageContaining("peers that dial need no certificate");
