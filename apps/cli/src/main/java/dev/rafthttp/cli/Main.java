@@ -21,20 +21,20 @@ import java.util.concurrent.CountDownLatch;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
-/** Runs {@code rafthttp COMMAND}. */
+/** Entry point of the {@code rafthttp} executable. */
 public final class Main {
     /**
-     * Java's defaults are 30 s for an address and 10 s for a failed lookup. That is too long if a peer moves, or comes
-     * back.
+     * DNS cache TTL. The JVM defaults (30 s, or 10 s for failed lookups) delay reconnecting to a peer that has moved or
+     * restarted.
      */
     private static final String KEEP_ADDRESSES_SECONDS = "1";
 
-    /** The exit status after an Error, such as a lack of memory: nobody knows which state it left behind. */
+    /** Exit status after an {@link Error} such as {@link OutOfMemoryError}. */
     private static final int IN_DOUBT = 3;
 
     /**
-     * Defaults for system properties. Each avoids a tenth of the start's CPU time, and memory: Jetty would start JMX to
-     * learn the size of a reference, for padding, and list the JDK's 1,000 locales, which no command uses.
+     * Default system properties. Each one reduces memory use and cuts startup CPU time by about 10%. Without them,
+     * Jetty starts JMX to compute cache line padding and enumerates the JDK's 1,000 locales.
      */
     private static final Map<String, String> PROPERTIES =
             Map.of("org.eclipse.jetty.util.referencesPerCacheLine", "16", "java.locale.providers", "SPI");
@@ -52,13 +52,16 @@ public final class Main {
         try {
             status.complete(run(args, System.getenv(), System.out, System.err, stop));
         } finally {
-            // Changes nothing, except after an unexpected exception.
+            // Has no effect unless run() threw.
             status.complete(CommandLine.ExitCode.SOFTWARE);
         }
         System.exit(status.join());
     }
 
-    /** Ends the process after an Error, because its state is not certain. A supervisor can then start a new one. */
+    /**
+     * Logs an uncaught exception. An {@link Error} leaves the process in an unknown state, so it also halts the JVM to
+     * let a supervisor restart it.
+     */
     private static void uncaught(Thread thread, Throwable failure) {
         try {
             LoggerFactory.getLogger(Main.class).error("thread {} failed", thread.getName(), failure);
@@ -73,16 +76,16 @@ public final class Main {
     }
 
     /**
-     * Runs a command line, and returns its exit status when the command has ended.
+     * Runs a command to completion and returns its exit status.
      *
-     * @param stop ends a command that runs until it is stopped, when it is counted down
+     * @param stop counted down to stop a long-running command
      */
     static int run(
             String[] args, Map<String, String> environment, PrintStream out, PrintStream err, CountDownLatch stop) {
         return Commands.run(args, environment, out, err, commands(out, err, stop));
     }
 
-    /** All commands, in the order of the help. */
+    /** Returns all commands in the order shown by {@code --help}. */
     public static List<Object> commands(PrintStream out, PrintStream err, CountDownLatch stop) {
         return List.of(
                 new SidecarCommand(stop),

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code rafthttp member-id}: prints a member's ID and its cluster's, one per line. */
+/** {@code rafthttp member-id}: prints the member ID and the cluster ID, one per line. */
 @Command(
         name = "member-id",
         description = "Print the member and cluster IDs that etcd derives from peer URLs. A member that joined later"

@@ -1,4 +1,4 @@
-/** The executable {@code rafthttp}: its commands, each in a package of its own. */
+/** The {@code rafthttp} executable. The commands are in subpackages. */
 @NullMarked
 package dev.rafthttp.cli;
 

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code rafthttp check}, on files as tap writes them. */
 class CheckCommandTest {
     private static final String LINE =
             "{\"time\":\"2026-12-24T03:30:00Z\",\"bytes\":9,\"message\":{\"type\":\"%s\",\"from\":\"%d\",\"to\":\"3\",\"term\":\"5\"}}\n";

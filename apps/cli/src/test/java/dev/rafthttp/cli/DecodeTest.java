@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code rafthttp decode}, on what etcd wrote. */
+/** Tests {@code rafthttp decode} with golden captures produced by etcd. */
 class DecodeTest {
     private static final Path GOLDEN = Checkout.resolve("rafthttp-core/src/test/resources/golden");
     private static final String WRITER = "8e9e05c52164694d";
@@ -187,7 +187,7 @@ class DecodeTest {
 
     @Test
     void shouldPrintTheNumberOfATypeWhenItIsUnknown() throws IOException {
-        // {type 99, term 5}
+        // A message with type 99 and term 5.
         Path file = Files.write(folder.resolve("later"), new byte[] {0, 0, 0, 0, 0, 0, 0, 4, 0x08, 99, 0x20, 5});
 
         int status = run("decode", "--stream=message", file.toString());
@@ -285,7 +285,7 @@ class DecodeTest {
 
     @Test
     void shouldNameTheOffsetOfTheBlockWhenItsChecksumDoesNotMatch() throws IOException {
-        // The first frame is the first block.
+        // The first block contains exactly the first frame.
         List<byte[]> blocks = blocks("seed-sequence", "crc32c", 114);
         blocks.get(1)[20] ^= 1;
         Path file = write("altered", blocks);

@@ -21,14 +21,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A start that cannot succeed ends, names the option, and leaves nothing behind. */
+/** Verifies that a failed start exits, reports the responsible option, and removes the directories it created. */
 class FailedStartTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     @TempDir
     private Path directory;
 
-    /** Each {@code $FREE} is another free URL. A command that starts ends at once. */
+    /**
+     * Runs a command, replacing each {@code $FREE} with a distinct free URL. The command is stopped as soon as it
+     * starts.
+     */
     private int run(String command) {
         String[] args = Stream.of(command.replace("$DIR", directory.toString()).split(" +", -1))
                 .map(word -> word.replace("$FREE", FreeUrls.next().toString()))

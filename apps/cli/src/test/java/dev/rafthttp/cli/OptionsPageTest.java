@@ -22,19 +22,19 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Generates the reference of all commands from their help, and compares it with the page. */
+/** Verifies that the options reference page matches the command help. */
 class OptionsPageTest {
     private static final Path PAGE = Checkout.resolve("docs/reference/options.md");
     private static final String UPDATE = "mvn verify -Dtest=OptionsPageTest -Ddocs.update";
     private static final String MARKER = "[//]: # (generated from here on: " + UPDATE + ")\n";
 
-    /** The page's introduction explains them. */
+    /** Options that are documented in the page's introduction instead of the tables. */
     private static final Set<String> COMMON =
             Set.of("--help", "--version", "--config-file", "--log-level", "--log-format");
 
     private final StringBuilder text = new StringBuilder();
 
-    /** Each row is written once. This has the command under which it stands. */
+    /** Maps each table row to the first command that lists it, so that shared options appear only once. */
     private final Map<String, String> written = new HashMap<>();
 
     @Test
@@ -87,7 +87,7 @@ class OptionsPageTest {
                 text.append("\nAs for [" + first + "](#" + first + "): " + String.join(", ", names) + ".\n"));
     }
 
-    /** Help text as Markdown, with options and URLs as code. */
+    /** Converts help text to Markdown, formatting options and URLs as code. */
     private static String prose(String... lines) {
         return String.join(" ", lines)
                 .replace("|", "\\|")

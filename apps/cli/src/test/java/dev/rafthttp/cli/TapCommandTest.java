@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code rafthttp tap} and {@code status} of a running {@code rafthttp sidecar}, which listens at a Unix socket and wants a token. */
+/** Tests {@code tap} and {@code status} against a sidecar that listens on a Unix socket and requires a token. */
 class TapCommandTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final URI PEER = URI.create("http://127.0.0.1:9");
@@ -124,7 +124,7 @@ class TapCommandTest {
                     .getBytes(StandardCharsets.US_ASCII)));
             ByteBuffer response = ByteBuffer.allocate(1 << 10);
             while (channel.read(response) >= 0) {
-                // To its end.
+                // Read until EOF.
             }
             assertThat(new String(response.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
         }
@@ -135,7 +135,7 @@ class TapCommandTest {
         CountDownLatch stop = new CountDownLatch(1);
         Running tap = tap(stop, "--type=MsgHeartbeat", "--to=b");
 
-        // The first may be sent before the tap is there.
+        // Retry, because a message may be sent before the tap attaches.
         await().atMost(LIMIT).until(() -> {
             post();
             return !tap.text().isEmpty();

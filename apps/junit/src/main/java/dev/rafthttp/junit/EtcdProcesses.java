@@ -8,18 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The etcd members that a test has started. Belongs to the thread of the test. */
+/** Manages the etcd processes started by a test. Confined to the test thread. */
 final class EtcdProcesses {
     private static final long STOP_SECONDS = 10;
 
     private final List<Process> all = new ArrayList<>();
 
     /**
-     * Starts a member. Its log is FOLDER/NAME.log.
+     * Starts a member that logs to {@code NAME.log} in the given directory.
      *
-     * @param urls where it is reached
-     * @param cluster the options that all members have
-     * @param more the options of the test, after all others, so that etcd takes these if there are two
+     * @param cluster the options shared by all members
+     * @param more additional options, appended last so that they override the others
      */
     Process start(String name, MemberUrls urls, Path folder, List<String> cluster, List<String> more)
             throws IOException {
@@ -42,7 +41,7 @@ final class EtcdProcesses {
         return process;
     }
 
-    /** Ends all members, so that their directories can be deleted. */
+    /** Stops all members and waits for them to exit, so that their directories can be deleted. */
     void stop() throws InterruptedException {
         all.forEach(Process::destroy);
         for (Process process : all) {

@@ -6,8 +6,10 @@ import dev.rafthttp.raftpb.MessageType;
 import java.time.Duration;
 
 /**
- * A fault in messages, as docs/guides/testing-with-faults.md describes it: {@code drop(MsgHeartbeat).from("a").to("b")}. Immutable: each method
- * returns another fault.
+ * A message fault for {@link RaftRelay} to inject, such as {@code drop(MsgHeartbeat).from("a").to("b")}. A fault
+ * created without message types applies to all types. See docs/guides/testing-with-faults.md.
+ *
+ * <p>Instances are immutable: each method returns a new fault.
  */
 public final class Fault {
     private final JsonObject rule;
@@ -29,52 +31,52 @@ public final class Fault {
         return new Fault(rule);
     }
 
-    /** Messages are lost. Without types, all are. */
+    /** Returns a fault that drops messages. */
     public static Fault drop(MessageType... types) {
         return of("drop", types);
     }
 
-    /** Messages are late, and others overtake them. */
+    /** Returns a fault that delays messages by the given time. Other messages may overtake them. */
     public static Fault delay(Duration time, MessageType... types) {
         return of("delay", types).with("delay", time.toMillis() + "ms");
     }
 
-    /** Messages arrive twice. */
+    /** Returns a fault that delivers messages twice. */
     public static Fault duplicate(MessageType... types) {
         return of("duplicate", types);
     }
 
-    /** Messages arrive after the ones that follow them. */
+    /** Returns a fault that delivers messages after their successors. */
     public static Fault reorder(MessageType... types) {
         return of("reorder", types);
     }
 
-    /** Messages are lost, and the streams that would carry them are closed. */
+    /** Returns a fault that drops messages and closes the streams that carry them. */
     public static Fault cut(MessageType... types) {
         return of("cut", types);
     }
 
-    /** A link has only so many bytes per second. */
+    /** Returns a fault that limits the bandwidth of a link. */
     public static Fault throttle(long bytesPerSecond) {
         return of("throttle").with("bytesPerSecond", Long.toString(bytesPerSecond));
     }
 
-    /** Only messages from this member. */
+    /** Restricts this fault to messages from the given member. */
     public Fault from(String member) {
         return with("from", member);
     }
 
-    /** Only messages to this member. */
+    /** Restricts this fault to messages to the given member. */
     public Fault to(String member) {
         return with("to", member);
     }
 
-    /** Only a part of the messages: each one with this probability, from 0 to 1. */
+    /** Applies this fault to each matching message with the given probability, from 0 to 1. */
     public Fault withProbability(double probability) {
         return with("probability", Double.toString(probability));
     }
 
-    /** Only the first messages. */
+    /** Limits this fault to the given number of messages. */
     public Fault atMost(long messages) {
         return with("limit", Long.toString(messages));
     }

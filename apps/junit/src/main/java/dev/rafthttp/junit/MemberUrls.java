@@ -3,10 +3,10 @@ package dev.rafthttp.junit;
 import java.net.URI;
 
 /**
- * Where a member is reached.
+ * The URLs of a member.
  *
- * @param frontend where the relay stands in for the member; the other members know only this URL
- * @param target where the member listens for its peers
- * @param client where an etcd member listens for its clients
+ * @param frontend the advertised peer URL, on which the relay listens for this member
+ * @param target the URL on which the member listens for peer traffic
+ * @param client the URL on which an etcd member listens for client traffic
  */
 record MemberUrls(URI frontend, URI target, URI client) {}

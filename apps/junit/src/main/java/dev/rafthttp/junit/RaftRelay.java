@@ -42,25 +42,28 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit extension that stands between the members of a Raft cluster. It breaks their links as a test says, and fails a test
- * in which the members violated a safety property. Register it in a static field, and start the members in the test class:
+ * A JUnit extension that relays the traffic between the members of a Raft cluster. It injects faults on request, and
+ * fails any test that violates a Raft safety property. Register it in a static field and start the members in the test
+ * class:
  *
  * <pre>{@code
  * @RegisterExtension
  * static final RaftRelay RELAY = RaftRelay.between("a", "b", "c");
  * }</pre>
  *
- * <p>Each member tells the others its {@linkplain #frontend frontend} as its URL, and listens at its {@linkplain #target target}. After
- * each test the faults end. When a test fails, its exception gets the seed and the last messages. The methods for faults and
- * messages may be called by any thread, all others by the thread of the test.
+ * <p>Each member advertises its {@linkplain #frontend frontend} URL and listens on its {@linkplain #target target} URL.
+ * Faults are cleared after each test. If a test fails, the seed and the most recent messages are attached to its
+ * exception.
+ *
+ * <p>The methods that inject faults or wait for messages are thread-safe. Call all others from the test thread.
  */
 public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
-    /** The system property for the seed, to repeat what a failure printed. */
+    /** The system property that sets the random seed. Use it to reproduce the faults of a failed test. */
     public static final String SEED = "rafthttp.seed";
 
     private static final String TOKEN = "junit";
 
-    /** What this class waits for takes seconds. A busy machine may need more. */
+    /** Waits normally take seconds; the margin is for busy machines. */
     private static final Duration LONGEST = Duration.ofMinutes(1);
 
     private final Map<String, MemberUrls> members = new LinkedHashMap<>();
@@ -98,12 +101,12 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         relay = new Relay(options, messages::saw);
     }
 
-    /** A relay between members with these names. Their URLs are free ports of this machine. */
+    /** Creates a relay between the named members, and allocates free loopback ports for them. */
     public static RaftRelay between(String... members) {
         return new RaftRelay(List.of(members));
     }
 
-    /** The members as {@code NAME=URL,…}. */
+    /** Formats the members as {@code NAME=URL,...}. */
     private String named(Function<MemberUrls, URI> url) {
         return members.entrySet().stream()
                 .map(member -> member.getKey() + "=" + url.apply(member.getValue()))
@@ -118,63 +121,64 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         return urls;
     }
 
-    /** The names of all members. */
+    /** Returns the names of all members. */
     public List<String> members() {
         return List.copyOf(members.keySet());
     }
 
-    /** The URL that a member tells the others: etcd's {@code --initial-advertise-peer-urls}. */
+    /** Returns the member's advertised peer URL (etcd's {@code --initial-advertise-peer-urls}). */
     public URI frontend(String member) {
         return urls(member).frontend();
     }
 
-    /** The URL at which a member listens for its peers: etcd's {@code --listen-peer-urls}. */
+    /** Returns the URL on which the member listens for peer traffic (etcd's {@code --listen-peer-urls}). */
     public URI target(String member) {
         return urls(member).target();
     }
 
-    /** The URL at which a member that {@link #startEtcd} has started listens for its clients. */
+    /** Returns the client URL of a member started by {@link #startEtcd}. */
     public URI client(String member) {
         return urls(member).client();
     }
 
-    /** The ID of a member, which follows from its frontend. */
+    /** Returns the member's ID, which is derived from its frontend URL. */
     public MemberId id(String member) {
         return ClusterIdentity.memberId(List.of(frontend(member)), TOKEN);
     }
 
-    /** The IDs of all members, in the order of their names in {@link #members}. */
+    /** Returns the IDs of all members, in the same order as {@link #members}. */
     public List<MemberId> ids() {
         return members.keySet().stream().map(this::id).toList();
     }
 
-    /** The ID of the cluster, which follows from those of its members. */
+    /** Returns the cluster ID, which is derived from the member IDs. */
     public ClusterId cluster() {
         return ClusterIdentity.clusterId(ids());
     }
 
-    /** The options of etcd that say who the members are: {@code --initial-cluster} and {@code --initial-cluster-token}. */
+    /** Returns etcd's {@code --initial-cluster} and {@code --initial-cluster-token} options for this cluster. */
     public List<String> etcdOptions() {
         return List.of("--initial-cluster=" + named(MemberUrls::frontend), "--initial-cluster-token=" + TOKEN);
     }
 
     /**
-     * Starts {@code etcd} as a member. It is ended after the tests of the class.
+     * Starts an {@code etcd} process for a member. The process is stopped after all tests in the class have run.
      *
-     * @param folder gets the member's data and its log, {@code NAME.log}. A member that is started again in the same folder goes on
-     * @param options more options of etcd, such as {@code --heartbeat-interval=500}
-     * @return the process, which a test may end
-     * @throws IOException if there is no {@code etcd} on the path
+     * @param folder the directory for the member's data and its log, {@code NAME.log}. Reuse it to restart the member
+     *     with its existing data
+     * @param options additional etcd options, such as {@code --heartbeat-interval=500}
+     * @return the process, which the test may kill
+     * @throws IOException if {@code etcd} is not on the {@code PATH}
      */
     public Process startEtcd(String member, Path folder, String... options) throws IOException {
         return etcd.start(member, urls(member), folder, etcdOptions(), List.of(options));
     }
 
     /**
-     * Makes the transport of a member that runs in this process. Its peers are all other members.
+     * Creates a transport for an in-process member, with all other members as its peers.
      *
-     * @param node gets the messages
-     * @return a transport that the caller starts and closes
+     * @param node receives the incoming messages
+     * @return a transport that the caller must start and close
      */
     public RaftTransport transport(String member, RaftCallback node) {
         URI listen = target(member);
@@ -191,9 +195,9 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     /**
-     * Makes faults from now on, beside those that are there. Of several faults for a message, the one that was made first counts.
+     * Injects faults in addition to the active ones. If several faults match a message, the earliest one applies.
      *
-     * @throws IllegalArgumentException if a fault names a member that is not there, or has another wrong value
+     * @throws IllegalArgumentException if a fault refers to an unknown member or has an invalid value
      */
     public void make(Fault... faults) {
         JsonArray rules = new JsonArray();
@@ -207,30 +211,30 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         relay.addFaults(plan);
     }
 
-    /** Loses all messages from and to a member. */
+    /** Drops all messages to and from a member. */
     public void isolate(String member) {
         make(Fault.drop().from(member), Fault.drop().to(member));
     }
 
-    /** Ends all faults. Messages that are delayed already still arrive. */
+    /** Clears all faults. Messages that are already delayed are still delivered. */
     public void heal() {
         messages.forgetTypes();
         relay.endFaults();
     }
 
     /**
-     * The member that leads in the highest term, as its messages show. Waits until there is one.
+     * Returns the leader of the highest observed term, waiting for one if necessary.
      *
-     * @throws AssertionError if there is none within a minute
+     * @throws AssertionError if no leader is observed within a minute
      */
     public String leader() {
         return leader("a leader", any -> true);
     }
 
     /**
-     * Waits until another member than this one leads, in a higher term.
+     * Waits for a different member to become leader in a higher term, and returns its name.
      *
-     * @throws AssertionError if there is none within a minute
+     * @throws AssertionError if no such leader is observed within a minute
      */
     public String leaderOtherThan(String member) {
         long id = id(member).value();
@@ -247,10 +251,10 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     /**
-     * Waits for a message of a type that a member has sent since the faults last changed.
+     * Waits for a message of the given type that was sent after the last change to the faults.
      *
-     * @return the newest one
-     * @throws AssertionError if there is none within a minute
+     * @return the most recent such message
+     * @throws AssertionError if no such message is observed within a minute
      */
     public Message awaitMessage(MessageType type) {
         return awaited("a " + type, () -> messages.awaitType(type, LONGEST));
@@ -271,7 +275,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         }
     }
 
-    /** What was found so far of Raft's safety. */
+    /** Returns the results of the safety checks so far. */
     public SafetyReport safety() {
         return relay.safety().orElseThrow();
     }
@@ -281,7 +285,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         relay.start();
     }
 
-    /** Ends the faults, and fails the test if there was a violation. */
+    /** Clears all faults, and fails the test if it violated a safety property. */
     @Override
     public void afterEach(ExtensionContext context) {
         heal();
@@ -313,7 +317,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         return "relay between " + members.keySet();
     }
 
-    /** Tells with a failure what passed before it. */
+    /** A suppressed exception that attaches the recent messages to a test failure. */
     private static final class MessagesBeforeFailure extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The newest messages, for people who look at a failed test, and for tests that wait for one. Guarded by its own lock. */
+/** Records recent messages for failure reports, and lets tests wait for specific messages. Guarded by {@code this}. */
 final class RecentMessages {
-    /** What fits on a few screens, and shows an election. */
+    /** Enough to show an election while fitting on a few screens. */
     private static final int MAX = 200;
 
     private final Deque<Seen> newest = new ArrayDeque<>();
@@ -46,17 +46,17 @@ final class RecentMessages {
         notifyAll();
     }
 
-    /** Lets {@link #awaitType} wait for messages that pass from now on. */
+    /** Makes {@link #awaitType} ignore all messages recorded so far. */
     synchronized void forgetTypes() {
         newestOfTypes.clear();
     }
 
-    /** The newest message of a type; empty if there is none in time. */
+    /** Waits for a message of the given type and returns the most recent one, or empty on timeout. */
     Optional<Message> awaitType(MessageType type, Duration longest) throws InterruptedException {
         return await(() -> Optional.ofNullable(newestOfTypes.get(type)), longest);
     }
 
-    /** The newest message that only a leader sends, of the highest term, if that leader is wanted; empty if there is none in time. */
+    /** Waits until the latest leader message of the highest term matches the predicate. Returns empty on timeout. */
     Optional<Message> awaitLeader(Predicate<Message> wanted, Duration longest) throws InterruptedException {
         return await(() -> Optional.ofNullable(newestOfLeader).filter(wanted), longest);
     }

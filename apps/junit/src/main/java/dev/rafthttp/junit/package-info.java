@@ -1,4 +1,4 @@
-/** For tests of programs that use Raft: a relay between the members, which breaks links and checks that Raft held. */
+/** A JUnit extension that injects network faults into a Raft cluster and checks its safety properties. */
 @NullMarked
 package dev.rafthttp.junit;
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/** The extension between two transports without a Raft, which send what a test says. */
+/** Tests the extension with two transports that send scripted messages instead of running Raft. */
 class RaftRelayTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
     private static final RaftRelay RELAY = RaftRelay.between("a", "b");
@@ -44,7 +44,7 @@ class RaftRelayTest {
     private static final RaftTransport A = RELAY.transport("a", new Node(new LinkedBlockingQueue<>()));
     private static final RaftTransport B = RELAY.transport("b", new Node(COME_TO_B));
 
-    /** Each test has a term of its own, as if members had gone on. */
+    /** Each test uses a new term, so that messages from earlier tests can be ignored. */
     private static long term;
 
     private record Node(BlockingQueue<Message> come) implements RaftCallback {
@@ -79,7 +79,7 @@ class RaftRelayTest {
         await().atMost(LIMIT).until(() -> isAttached(A) && isAttached(B));
     }
 
-    /** Until then messages are posted, and may overtake each other. */
+    /** Returns true once the message stream is attached. Until then, messages use the pipeline and may be reordered. */
     private static boolean isAttached(RaftTransport transport) {
         return transport.status().peers().stream()
                 .flatMap(peer -> peer.lanes().entrySet().stream())
@@ -94,7 +94,7 @@ class RaftRelayTest {
         RELAY.afterAll(after(null));
     }
 
-    /** A test that has passed, or failed for a reason. */
+    /** Returns the context of a finished test. A null failure means that the test passed. */
     private static ExtensionContext after(@Nullable Throwable failure) {
         return Stubs.of(ExtensionContext.class, (method, given) -> {
             assertThat(method).isEqualTo("getExecutionException");
@@ -103,8 +103,8 @@ class RaftRelayTest {
     }
 
     /**
-     * Sends messages again and again until it is closed, as the members of a Raft do. When a stream is replaced, a message may
-     * be lost, and on a busy machine the first stream often is.
+     * Resends messages periodically until closed, as Raft would. Messages can be lost when a stream is replaced, which
+     * often happens to the first stream on a busy machine.
      */
     private static final class Repeated implements AutoCloseable {
         private static final Duration PAUSE = Duration.ofMillis(100);
@@ -130,14 +130,14 @@ class RaftRelayTest {
             }
         }
 
-        /** No message is sent after this. */
+        /** Stops sending. Synchronized so that no message is sent after this method returns. */
         @Override
         public synchronized void close() {
             timer.shutdown();
         }
     }
 
-    /** The type of the next message of this test. */
+    /** Returns the type of the next message that b receives in the current term. */
     private static MessageType nextAtB() throws InterruptedException {
         while (true) {
             Message next = Objects.requireNonNull(COME_TO_B.poll(LIMIT.toSeconds(), TimeUnit.SECONDS), "no message");
@@ -149,7 +149,7 @@ class RaftRelayTest {
 
     private static void awaitAtB(MessageType type) throws InterruptedException {
         while (nextAtB() != type) {
-            // Another one has come again.
+            // Skip retransmissions of other types.
         }
     }
 

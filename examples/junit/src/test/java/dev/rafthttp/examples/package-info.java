@@ -1,4 +1,4 @@
-/** What docs/guides/testing-with-faults.md shows. */
+/** Example tests for docs/guides/testing-with-faults.md. */
 @NullMarked
 package dev.rafthttp.examples;
 

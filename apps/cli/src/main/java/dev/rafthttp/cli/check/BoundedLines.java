@@ -4,19 +4,22 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Lines of JSON, which fail at a line that would take too much memory once it is parsed. Belongs to one thread. */
+/** A JSON Lines stream that fails if parsing a single line would exceed a memory limit. Not thread-safe. */
 final class BoundedLines extends FilterInputStream {
-    /** A byte is copied as the line grows, and again for Gson's tree, for protobuf's parser and into the message. */
+    /**
+     * Estimated heap bytes per input byte, which is copied into the line buffer, Gson's tree, the protobuf parser and
+     * the message.
+     */
     private static final int BYTE_COST = 10;
 
-    /** A value is an element of two trees, with its place in a map or list, and an entry. */
+    /** Estimated heap bytes per JSON value: a node and a map or list slot in each of two trees, plus a Raft entry. */
     private static final int VALUE_COST = 384;
 
     private final long maxBytes;
     private long line = 1;
     private long cost;
 
-    /** @param maxBytes how much of the heap one line may take */
+    /** @param maxBytes the maximum estimated heap usage of one line */
     BoundedLines(InputStream in, long maxBytes) {
         super(in);
         this.maxBytes = maxBytes;

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp check}: checks Raft's safety properties in messages that {@code tap} has recorded. */
+/** {@code rafthttp check}: checks Raft safety properties in a trace recorded by {@code tap}. */
 @Command(
         name = "check",
         description = "Check Raft's safety properties in messages recorded by tap. Prints each violation with the two"

@@ -17,16 +17,16 @@ import java.time.Instant;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Reads a trace: the JSON lines of {@code GET /v1/tap}. */
+/** Parses a trace in the JSON Lines format of {@code GET /v1/tap}. */
 final class TraceReader {
     private TraceReader() {}
 
     /**
-     * Reads a trace to its end. The last line may be incomplete, because tap may still be writing it.
+     * Reads the whole trace. Tolerates a truncated last line, because tap may still be writing it.
      *
-     * @param messages receives each message with the time at which it passed
-     * @param gaps receives a description of each place where messages are missing
-     * @throws IOException if the trace cannot be read or has an invalid line, whose number it gives
+     * @param messages receives each message and its timestamp
+     * @param gaps receives a description of each gap in the trace
+     * @throws IOException if the trace cannot be read or contains an invalid line
      */
     static void read(InputStream trace, BiConsumer<Instant, RoutedMessage> messages, Consumer<String> gaps)
             throws IOException {

@@ -1,4 +1,4 @@
-/** {@code rafthttp check}: checks Raft's safety properties in recorded messages. */
+/** {@code rafthttp check}: checks Raft safety properties in a recorded trace. */
 @NullMarked
 package dev.rafthttp.cli.check;
 

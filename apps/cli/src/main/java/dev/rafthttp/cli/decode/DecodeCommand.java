@@ -35,7 +35,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp decode}: prints the messages of a captured body. */
+/** {@code rafthttp decode}: prints the messages in a captured stream or snapshot. */
 @Command(
         name = "decode",
         description =
@@ -136,7 +136,7 @@ public final class DecodeCommand implements Callable<Integer> {
                 for (ByteBuffer bytes = body.read(); bytes != null; bytes = body.read()) {
                     decoder.decode(bytes);
                     if (text.checkError()) {
-                        // The reader has gone, as after "| head".
+                        // Standard output was closed, for example by "| head".
                         return 0;
                     }
                 }
@@ -201,7 +201,8 @@ public final class DecodeCommand implements Callable<Integer> {
         }
         List<String> tokens = new ArrayList<>(selected);
         if (body.extensions().contains(GROUPS)) {
-            // An offer is enough, because it does not change the other frames.
+            // The request header is sufficient: this extension only adds frame types and leaves existing ones
+            // unchanged.
             tokens.add(GROUPS);
         }
         StreamType type = MSGAPP.equals(stream) ? StreamType.MSGAPP : StreamType.MESSAGE;

@@ -16,11 +16,11 @@ import org.eclipse.jetty.http.HttpVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the body of a stream or snapshot in one direction of a captured HTTP/1.1 connection. A capture without headers
- * is taken as the body itself. The capture may end anywhere, as that of a running stream does.
+ * Extracts a stream or snapshot body from one direction of a captured HTTP/1.1 connection. A capture without HTTP
+ * headers is treated as a raw body. The capture may be truncated at any point.
  */
 final class HttpCapture {
-    /** The first bytes of POST, GET and HTTP. No frame or block begins with one of them. */
+    /** The first bytes of "POST", "GET" and "HTTP". No frame or block starts with any of them. */
     private static final String HTTP_FIRST_BYTES = "PGH";
 
     private static final Pattern FRAMES_PATH = Pattern.compile(".*/raft/(stream/msgappv2|stream/message|snapshot)");
@@ -30,7 +30,7 @@ final class HttpCapture {
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
     private final boolean response;
 
-    /** Null for a bare body. */
+    /** Null if the capture is a raw body. */
     private final @Nullable HttpParser parser;
 
     private final HttpFields.Mutable headers = HttpFields.build();
@@ -39,7 +39,7 @@ final class HttpCapture {
     private @Nullable ByteBuffer content;
     private @Nullable HttpException failure;
 
-    /** The caller closes the stream. */
+    /** The caller is responsible for closing {@code in}. */
     HttpCapture(InputStream in) throws IOException {
         this.in = in;
         int first = fill() ? buffer.get(0) : 0;
@@ -59,9 +59,9 @@ final class HttpCapture {
     }
 
     /**
-     * Moves to the next message whose body has frames; probes may have used the connection before.
+     * Advances to the next HTTP message whose body contains frames, skipping others such as probes.
      *
-     * @return whether there is one
+     * @return false if there is no such message
      */
     boolean nextStream() throws IOException {
         if (parser == null) {
@@ -92,14 +92,16 @@ final class HttpCapture {
         return true;
     }
 
-    /** The extensions that the current request offers, or that the current response has selected. */
+    /** Returns the extensions offered by the current request or selected by the current response. */
     List<String> extensions() {
         return headers.getCSV("X-Rafthttp-Extensions", false).stream()
                 .map(token -> token.toLowerCase(Locale.ROOT))
                 .toList();
     }
 
-    /** The next bytes of the current body, which must be consumed before the next call; null at its end. */
+    /**
+     * Returns the next chunk of the current body, or null at its end. The chunk must be consumed before the next call.
+     */
     @Nullable ByteBuffer read() throws IOException {
         if (parser == null) {
             return fill() ? buffer : null;
@@ -167,7 +169,7 @@ final class HttpCapture {
             return true;
         }
 
-        /** Jetty also reports an invalid chunk in this way. */
+        /** Jetty also calls this for a malformed chunk. */
         @Override
         public void earlyEOF() {
             badMessage(new HttpException.RuntimeException(HttpStatus.BAD_REQUEST_400, "malformed body"));

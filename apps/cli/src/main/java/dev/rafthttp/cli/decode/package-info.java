@@ -1,4 +1,4 @@
-/** {@code rafthttp decode}: prints the messages of a captured stream. */
+/** {@code rafthttp decode}: prints the messages in a captured stream or snapshot. */
 @NullMarked
 package dev.rafthttp.cli.decode;
 

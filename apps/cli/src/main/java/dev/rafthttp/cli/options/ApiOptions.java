@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of a sidecar's or relay's HTTP API. */
+/** HTTP API options shared by the sidecar and the relay. */
 @Section("HTTP API")
 public class ApiOptions {
     public static final String LISTEN_NODE = "--listen-node";
@@ -41,7 +41,7 @@ public class ApiOptions {
     @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to the API's unencrypted TLS key, in PEM.")
     private @Nullable Path keyFile;
 
-    /** The validated settings. */
+    /** Validates the options and returns the resulting settings. */
     public final ApiSettings settings() {
         URI url = Objects.requireNonNull(listen);
         if (url.getScheme().equals(SidecarAddress.UNIX)) {

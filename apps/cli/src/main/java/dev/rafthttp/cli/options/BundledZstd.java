@@ -5,18 +5,20 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Points zstd-jni at the native library in the distribution. By itself it unpacks the library into the temporary
+ * Points zstd-jni at the native library in the distribution. By default, zstd-jni extracts the library to the temporary
  * directory, which hardened hosts mount read-only or {@code noexec}.
  */
 final class BundledZstd {
-    /** Set by the launcher. The directory has the layout of zstd-jni's jar: {@code OS/ARCH/LIBRARY}. */
+    /**
+     * System property set by the launcher. The directory is laid out like the zstd-jni jar: {@code OS/ARCH/LIBRARY}.
+     */
     private static final String DIRECTORY = "rafthttp.native.dir";
 
     private static final String LIBRARY = "ZstdNativePath";
 
     private BundledZstd() {}
 
-    /** Does nothing if the user has chosen a library, or if the distribution has none for this platform. */
+    /** Selects the bundled library for this platform, if there is one, unless the user has configured another. */
     static void select() {
         String directory = System.getProperty(DIRECTORY);
         if (directory == null || System.getProperty(LIBRARY) != null) {

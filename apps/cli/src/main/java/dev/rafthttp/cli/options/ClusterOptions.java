@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine.Option;
 
-/** The options that name the members of a cluster, as in etcd. */
+/** Cluster membership options, compatible with etcd's. */
 @Section("Cluster")
 public class ClusterOptions {
     public static final String INITIAL_CLUSTER = "--initial-cluster";
@@ -27,7 +27,7 @@ public class ClusterOptions {
             description = "Token from which, with the peer URLs, the member and cluster IDs are derived.")
     private String token = "";
 
-    /** The IDs that etcd derives, by name. */
+    /** Returns the member IDs by name, derived with etcd's algorithm. */
     public final Map<String, MemberId> derivedIds() {
         Map<String, MemberId> ids = new LinkedHashMap<>();
         Set<URI> seen = new HashSet<>();
@@ -42,7 +42,7 @@ public class ClusterOptions {
         return ids;
     }
 
-    /** Rejects a name that {@code --initial-cluster} does not have. */
+    /** Throws {@link OptionException} if the name is not listed in {@code --initial-cluster}. */
     public final void checkName(String option, String name) {
         if (!initialCluster.names().contains(name)) {
             throw OptionException.invalid(

@@ -24,13 +24,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Runs {@code rafthttp COMMAND}. Every command has {@code --help}, {@code --version} and {@code --config-file}, takes
- * its options also from the environment, and reports a failure on one line.
+ * Parses the command line and runs the selected command. Adds {@code --help}, {@code --version}, {@code --config-file}
+ * and environment variable support to every command, and prints failures as a single line.
  */
 public final class Commands {
     private static final Logger LOG = LoggerFactory.getLogger(Commands.class);
 
-    // The exit statuses that several commands share.
+    // Exit status descriptions shared by several commands.
     public static final String EXIT_0 = "0:Clean shutdown";
     public static final String EXIT_1 = "1:Cannot run, for example because a port is in use";
     public static final String EXIT_2 = "2:Invalid option";
@@ -39,9 +39,9 @@ public final class Commands {
     private Commands() {}
 
     /**
-     * Runs a command line, and returns its exit status when the command has ended.
+     * Runs a command to completion and returns its exit status.
      *
-     * @param commands objects with the annotation {@code Command}
+     * @param commands the available commands, each annotated with {@code @Command}
      */
     public static int run(
             String[] args, Map<String, String> environment, PrintStream out, PrintStream err, List<?> commands) {
@@ -80,7 +80,7 @@ public final class Commands {
             throws Exception {
         CommandLine command = named(root, words);
         CommandSpec spec = command.getCommandSpec();
-        // An invalid environment or file must not hide the help.
+        // Help must work even if the environment or the config file is invalid.
         boolean onlyPrints = words.stream().anyMatch(word -> word.matches("-h|--help|--version"));
         Settings settings = onlyPrints ? Settings.of(List.of(), Map.of()) : Settings.of(words, environment);
         root.setDefaultValueProvider(settings).parseArgs(words.toArray(String[]::new));
@@ -117,7 +117,7 @@ public final class Commands {
         return words.get(0).equals("version") ? List.of("--version") : words;
     }
 
-    /** The command with which the words begin, or else the root. */
+    /** Returns the subcommand named by the first argument, or the root command if there is none. */
     private static CommandLine named(CommandLine root, List<String> words) {
         return root.getSubcommands().getOrDefault(words.get(0), root);
     }
@@ -125,7 +125,8 @@ public final class Commands {
     /**
      * Builds the parser.
      *
-     * @param words if they name a command, only that one is included, because reading the others would delay its start
+     * @param words the command-line arguments. If they name a command, the other commands are omitted to speed up
+     *     startup
      */
     public static CommandLine tree(List<?> commands, List<String> words) {
         CommandSpec spec = CommandSpec.create().name("rafthttp");
@@ -144,7 +145,7 @@ public final class Commands {
                             .build());
             root.addSubcommand(withHelp(command));
         }
-        // These apply only to the subcommands that exist already.
+        // picocli applies these settings only to subcommands that have already been added.
         Converters.register(root.setInterpolateVariables(false).setExpandAtFiles(false));
         return root;
     }
@@ -166,7 +167,7 @@ public final class Commands {
         return command.getClass().getAnnotation(CommandLine.Command.class).name();
     }
 
-    /** Reports the failure of a converter in the same form as every other invalid value. */
+    /** Formats a parse error. Converter failures use the same format as {@link OptionException}. */
     private static String explain(ParameterException failure) {
         ArgSpec argument = failure.getArgSpec();
         if (argument == null
@@ -179,7 +180,7 @@ public final class Commands {
                 .getMessage());
     }
 
-    /** An unexpected failure with its causes. The debug log has the stack trace. */
+    /** Joins the messages of a failure and its causes. The stack trace is logged at debug level. */
     private static String causes(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .map(each -> Objects.requireNonNullElseGet(each.getMessage(), () -> origin(each)))
@@ -187,7 +188,7 @@ public final class Commands {
                 .collect(Collectors.joining(": "));
     }
 
-    /** Replaces a missing message, because a class name alone is of no use in a bug report. */
+    /** Describes an exception that has no message by its type and location. */
     private static String origin(Throwable failure) {
         StackTraceElement[] stack = failure.getStackTrace();
         return "unexpected " + failure.getClass().getSimpleName() + (stack.length == 0 ? "" : " at " + stack[0]);

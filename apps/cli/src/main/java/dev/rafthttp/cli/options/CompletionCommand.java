@@ -26,7 +26,7 @@ public final class CompletionCommand implements Callable<Integer> {
     @Parameters(paramLabel = "SHELL", description = "bash or zsh.")
     private String shell = "";
 
-    /** @param commands creates all commands */
+    /** @param commands supplies the commands to generate completions for */
     public CompletionCommand(PrintStream out, Supplier<List<?>> commands) {
         this.out = out;
         this.commands = commands;
@@ -40,7 +40,7 @@ public final class CompletionCommand implements Callable<Integer> {
         CommandLine all = Commands.tree(commands.get(), List.of())
                 .addSubcommand("version", CommandSpec.create())
                 .addSubcommand(new CommandLine.HelpCommand());
-        // The script detects which of the two shells reads it.
+        // The same script works in both bash and zsh.
         out.print(AutoComplete.bash(all.getCommandName(), all));
         return 0;
     }

@@ -21,8 +21,8 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
- * The YAML file of {@code --config-file}: options without their dashes, each with a value or a list of values. Values
- * stay text, because YAML's types would change some: 1.10 would become 1.1, and 010 would become 8.
+ * The YAML file specified by {@code --config-file}. It maps option names, without the leading dashes, to a value or a
+ * list of values. Values are kept as strings, because YAML's implicit typing would turn 1.10 into 1.1 and 010 into 8.
  */
 final class ConfigFile {
     static final String OPTION = "--config-file";
@@ -35,7 +35,7 @@ final class ConfigFile {
         this.name = name;
     }
 
-    /** Reads the file that the command line or the environment names. Without one, the result is empty. */
+    /** Reads the file specified on the command line or in the environment. Returns an empty config if there is none. */
     static ConfigFile find(List<String> words, Map<String, String> environment) {
         String name = Settings.variable(environment, OPTION.substring("--".length()));
         for (int i = 0; i < words.size(); i++) {
@@ -71,11 +71,11 @@ final class ConfigFile {
         try {
             content = new Yaml().compose(reader);
         } catch (MarkedYAMLException e) {
-            // Its message would quote the line, which may hold a secret.
+            // Avoid e.getMessage(): it quotes the line, which may contain a secret.
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
             throw OptionException.because(OPTION, name, "line " + line + ": invalid YAML: " + e.getProblem());
         } catch (RuntimeException e) {
-            // SnakeYAML does not wrap everything in a YAMLException: a bad tag or escape fails in other ways.
+            // SnakeYAML throws exceptions other than YAMLException for invalid tags and escapes.
             throw OptionException.because(OPTION, name, "invalid YAML: " + e.getMessage());
         }
         if (content instanceof MappingNode map) {
@@ -108,7 +108,7 @@ final class ConfigFile {
         return values.get(key);
     }
 
-    /** @throws OptionException if the file has any other key */
+    /** @throws OptionException if the file contains a key that is not in {@code known} */
     void checkKeys(Set<String> known) {
         keys.forEach((key, node) -> {
             if (!known.contains(key)) {

@@ -29,15 +29,15 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 
 /**
- * Converts the text of options to their types. A converter throws {@link IllegalArgumentException} with what it
- * expected; {@link Commands} adds the option and the value.
+ * Type converters for option values. Converters throw {@link IllegalArgumentException} describing the expected syntax,
+ * and {@link Commands} prepends the option name and value.
  */
 public final class Converters {
     private static final String ID = "1 to 16 hexadecimal digits, such as 8e9e05c52164694d";
 
     private Converters() {}
 
-    /** Registers the converters of types that have only one syntax. A {@link URI} is a peer URL by default. */
+    /** Registers the default converter for each type. A {@link URI} is parsed as a peer URL by default. */
     static void register(CommandLine line) {
         line.registerConverter(Duration.class, Durations::parse)
                 .registerConverter(URI.class, Converters::peerUrl)
@@ -70,7 +70,7 @@ public final class Converters {
         }
     }
 
-    /** Applies a parser, and replaces its error, which may quote the value. */
+    /** Applies a parser and replaces its error message, which might echo a sensitive value. */
     public static <T> T parse(String text, Function<String, T> parser, String expected) {
         try {
             return parser.apply(text.strip());
@@ -79,7 +79,7 @@ public final class Converters {
         }
     }
 
-    /** Converts the name of a constant, in either case. */
+    /** Returns a case-insensitive converter for enum constants. */
     public static <E extends Enum<E>> ITypeConverter<E> choice(E[] constants) {
         return text -> Stream.of(constants)
                 .filter(constant -> constant.name().equalsIgnoreCase(text))
@@ -101,7 +101,7 @@ public final class Converters {
         }
     }
 
-    /** Why a file cannot be read. The message of the two most common exceptions is only the file's name. */
+    /** Describes a read failure. The two most common exceptions have only the file name as their message. */
     static String reason(IOException failure) {
         if (failure instanceof NoSuchFileException) {
             return "no such file";
@@ -109,7 +109,7 @@ public final class Converters {
         return failure instanceof AccessDeniedException ? "permission denied" : String.valueOf(failure.getMessage());
     }
 
-    /** A number of bytes, optionally with a binary unit. */
+    /** Parses a size in bytes with an optional binary unit, such as {@code 64MiB}. */
     public static final class Size implements ITypeConverter<Long> {
         private static final Pattern SIZE = Pattern.compile("(\\d{1,18})(|KiB|MiB|GiB|TiB)");
         private static final List<String> UNITS = List.of("", "KiB", "MiB", "GiB", "TiB");
@@ -129,7 +129,7 @@ public final class Converters {
         }
     }
 
-    /** The address of a sidecar's or relay's HTTP API. */
+    /** Parses the HTTP API address of a sidecar or relay. */
     public static final class ApiAddress implements ITypeConverter<URI> {
         @Override
         public URI convert(String text) {
@@ -139,7 +139,7 @@ public final class Converters {
         }
     }
 
-    /** Any URL, for a setting that checks the form itself. */
+    /** Parses a URL without further validation, for settings that validate it themselves. */
     static final class AnyUrl implements ITypeConverter<URI> {
         @Override
         public URI convert(String text) {

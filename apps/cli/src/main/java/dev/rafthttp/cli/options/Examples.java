@@ -5,10 +5,10 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** The examples in a command's help. */
+/** Usage examples to show in a command's help. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Examples {
-    /** Lines for a shell: comments, and commands that begin with {@code rafthttp}. */
+    /** Shell commands and comments, printed verbatim. */
     String value();
 }

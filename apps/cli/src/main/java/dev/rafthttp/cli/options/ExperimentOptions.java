@@ -3,7 +3,7 @@ package dev.rafthttp.cli.options;
 import dev.rafthttp.admin.config.Experiment;
 import picocli.CommandLine.Option;
 
-/** The options for testing a cluster, which sidecar and relay share. */
+/** Safety checking and fault injection options shared by the sidecar and the relay. */
 @Section("Testing")
 public final class ExperimentOptions {
     @Option(

@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Formats the help of a command. picocli's own layout would break URLs across lines. */
+/** Formats command help. Replaces picocli's default layout, which breaks URLs across lines. */
 public final class Help {
     private static final int WIDTH = 100;
 
@@ -19,7 +19,7 @@ public final class Help {
 
     private Help() {}
 
-    /** The help of a command, or the list of all commands. */
+    /** Returns the help for a subcommand, or the command list for the root command. */
     static String of(CommandSpec command) {
         StringBuilder text =
                 new StringBuilder(wrap(String.join(" ", command.usageMessage().description()), 0));
@@ -43,7 +43,7 @@ public final class Help {
         return text + "\n" + wrap(SOURCES, 0);
     }
 
-    /** The arguments and options of a command, by heading. Those without a {@link Section} come first. */
+    /** Groups a command's arguments and options by heading. Those without a {@link Section} are listed first. */
     public static Map<String, List<ArgSpec>> sections(CommandSpec command) {
         List<ArgSpec> rest = new ArrayList<>(command.positionalParameters());
         rest.addAll(command.options());
@@ -66,7 +66,7 @@ public final class Help {
         }
     }
 
-    /** How an argument or option is written, such as {@code --name NAME}. */
+    /** Returns the usage syntax of an argument or option, such as {@code --name NAME}. */
     public static String synopsis(ArgSpec argument) {
         if (argument instanceof OptionSpec option) {
             return option.longestName() + (option.typeInfo().isBoolean() ? "" : " " + option.paramLabel());
@@ -75,19 +75,19 @@ public final class Help {
         return (argument.arity().min() == 0 ? "[" + label + "]" : label) + (argument.isMultiValue() ? "..." : "");
     }
 
-    /** The description, followed by the default value if one is declared. */
+    /** Returns the description, followed by the default value if one is declared. */
     public static String description(ArgSpec argument) {
         String byDefault = argument.defaultValue();
         return String.join(" ", argument.description()) + (byDefault == null ? "" : " Default: " + byDefault + ".");
     }
 
-    /** The first sentence of a command's description. */
+    /** Returns the first sentence of a command's description. */
     private static String summary(CommandLine command) {
         return String.join(" ", command.getCommandSpec().usageMessage().description())
                 .replaceFirst("\\. .*", ".");
     }
 
-    /** Breaks lines only at spaces. */
+    /** Wraps and indents a paragraph, breaking lines only at spaces. */
     private static String wrap(String paragraph, int indent) {
         return paragraph
                 .replaceAll("(.{1,%d}|\\S+)(?: |$)".formatted(WIDTH - indent), "$1\n")

@@ -7,11 +7,11 @@ import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The URLs on which a command is going to listen, by option. Rejects duplicates and loops before a bind. */
+/** Tracks a command's listen URLs and their options, to detect duplicates and forwarding loops before binding. */
 public final class Listeners {
     private final Map<URI, String> options = new LinkedHashMap<>();
 
-    /** Adds a URL, and rejects it if its address has been added before. */
+    /** Registers a listen URL. Throws {@link OptionException} if its address is already registered. */
     public void add(String option, URI url) {
         options.forEach((other, otherOption) -> {
             if (url.getRawAuthority() != null && url.getRawAuthority().equals(other.getRawAuthority())) {
@@ -21,7 +21,7 @@ public final class Listeners {
         options.put(url, option);
     }
 
-    /** Adds the option to the message, unless the URL was not given but learned. */
+    /** Prefixes a bind failure with the responsible option. Failures for discovered URLs are returned unchanged. */
     CannotRunException attribute(CannotListenException failure) {
         return failure.urls().stream()
                 .filter(options::containsKey)
@@ -30,7 +30,7 @@ public final class Listeners {
                 .orElse(failure);
     }
 
-    /** Rejects a URL to be dialed if it leads back to this process. */
+    /** Throws {@link OptionException} if dialing the URL would connect to this process. */
     public void checkNoLoop(String option, URI url) {
         options.forEach((listener, listenerOption) -> {
             if (LocalAddresses.reaches(url, listener)) {

@@ -3,7 +3,7 @@ package dev.rafthttp.cli.options;
 import ch.qos.logback.classic.Level;
 import picocli.CommandLine.Option;
 
-/** The options for logging. */
+/** Logging options. */
 @Section("Logging")
 public final class LogOptions {
     @Option(
@@ -20,12 +20,12 @@ public final class LogOptions {
             description = "Format of the log on standard error: text or json.")
     private Logs.Format format = Logs.Format.TEXT;
 
-    /** Configures the log of the process. */
+    /** Configures logging for the process. */
     public void apply() {
         Logs.configure(format, Level.toLevel(level.name()));
     }
 
-    /** The same, but logs nothing unless the level is debug or trace. */
+    /** Like {@link #apply}, but disables logging unless the level is debug or trace. */
     public void applyIfVerbose() {
         boolean isVerbose = level == Logs.Threshold.DEBUG || level == Logs.Threshold.TRACE;
         Logs.configure(format, isVerbose ? Level.toLevel(level.name()) : Level.OFF);

@@ -22,22 +22,22 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Configures the log of the process. It goes to standard error, because standard output is the command's own. */
+/** Configures Logback. Logs go to standard error, because standard output is reserved for command output. */
 public final class Logs {
-    /** Control characters, and those that break a line or change its direction, for a character class. */
+    /** Regex character class contents that match control characters, line separators and bidirectional controls. */
     private static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
 
-    /** A message is one line, without control characters in anything that it quotes. A stack trace keeps its lines. */
+    /** Strips control characters to prevent log injection. Only stack traces may span multiple lines. */
     private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{20}"
             + " %replace(%msg){'[" + CONTROLS + "]+', ' '}%n"
             + "%replace(%ex){'[" + CONTROLS + "&&[^\\n\\t]]', ' '}";
 
     private static final String ASYNC = "async";
 
-    /** Lines that may wait for standard error. Further ones are dropped, so that no thread blocks on the log. */
+    /** Capacity of the async log queue. Lines are dropped when it is full, so that logging never blocks. */
     private static final int QUEUE_LINES = 4096;
 
-    /** A working reader of standard error takes the whole queue in far less. */
+    /** Ample time to flush a full queue, unless standard error is blocked. */
     private static final int FLUSH_MILLIS = 2000;
 
     /** The values of {@code --log-format}. */
@@ -71,7 +71,7 @@ public final class Logs {
         use(context, async, level);
     }
 
-    /** Writes the waiting lines, for at most two seconds, and ends the log. Call before the process exits. */
+    /** Flushes queued lines for up to two seconds and stops logging. Call this before the process exits. */
     public static void close() {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         Appender<ILoggingEvent> async =
@@ -100,8 +100,8 @@ public final class Logs {
     }
 
     /**
-     * Jetty's level is higher than this project's, because at info Jetty logs how its own objects start and stop, and
-     * at debug what it does with every byte.
+     * Returns the level for Jetty's loggers, which is WARN or higher unless tracing. Jetty logs component lifecycle
+     * events at INFO and every I/O operation at DEBUG.
      */
     private static Level ofJetty(Level chosen) {
         if (chosen.equals(Level.TRACE)) {
@@ -111,9 +111,10 @@ public final class Logs {
     }
 
     /**
-     * The log until the options have been read: only warnings and errors. Logback finds this class as a service. It is
-     * no logback.xml, because to read one a command loads 460 more classes, and because it would compete with that of a
-     * program which has this module on its class path.
+     * Logs only warnings and errors until the options are parsed. Logback loads this class as a service.
+     *
+     * <p>A logback.xml would load 460 more classes at startup, and would conflict with the configuration of
+     * applications that have this module on their class path.
      */
     public static final class Initial extends DefaultJoranConfigurator {
         @Override
@@ -126,7 +127,7 @@ public final class Logs {
         }
     }
 
-    /** Makes and starts the encoder that formats the lines. */
+    /** Creates and starts an encoder for the given format. */
     static Encoder<ILoggingEvent> encoder(LoggerContext context, Format format) {
         Encoder<ILoggingEvent> encoder = format == Format.JSON ? objects() : text();
         encoder.setContext(context);
@@ -150,7 +151,10 @@ public final class Logs {
         return encoder;
     }
 
-    /** Also escapes the control characters from U+007F to U+009F: JSON allows them, but a terminal may obey them. */
+    /**
+     * A JSON encoder that also escapes U+007F to U+009F. JSON allows these characters, but terminals may interpret
+     * them.
+     */
     private static final class AsciiControls extends JsonEncoder {
         private static final Pattern C1 = Pattern.compile("[\\x7f-\\x9f]");
 
@@ -165,8 +169,8 @@ public final class Logs {
     }
 
     /**
-     * Limits the warnings of each of Jetty's loggers, as this project limits its own. Jetty warns of every request with
-     * a bad or a second {@code Host}, and quotes it, so an unauthenticated client could fill the log. Any thread.
+     * Rate-limits warnings per Jetty logger. Jetty warns about every request with an invalid or duplicate {@code Host}
+     * header, so an unauthenticated client could otherwise flood the log. Thread-safe.
      */
     static final class JettyWarnings extends Filter<ILoggingEvent> {
         private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);

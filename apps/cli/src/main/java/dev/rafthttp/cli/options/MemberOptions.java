@@ -5,14 +5,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that name one member and its cluster, as in etcd. */
+/** Options that identify a member and its cluster, compatible with etcd's. */
 public class MemberOptions extends ClusterOptions {
     public static final String NAME = "--name";
 
     @Option(names = NAME, paramLabel = "NAME", description = "Name of this member in --initial-cluster.")
     public @Nullable String name;
 
-    /** This member's ID, as etcd derives it. */
+    /** Returns this member's ID, derived with etcd's algorithm. */
     public final MemberId derivedId() {
         if (initialCluster.isEmpty()) {
             throw OptionException.missing(INITIAL_CLUSTER, "NAME=URL of every member");

@@ -9,19 +9,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The value of an option such as {@code --initial-cluster}: {@code NAME=URL,NAME=URL}. As in etcd, a name may occur
- * several times.
+ * A {@code NAME=URL,NAME=URL} list, as used by {@code --initial-cluster}. As in etcd, names may repeat.
  *
- * @param byName in the order given
+ * @param byName the URLs for each name, in their original order
  */
 public record NamedUrls(Map<String, List<URI>> byName) {
-    /** An option that is not given. */
+    /** The value of an unset option. */
     public static final NamedUrls NONE = new NamedUrls(Map.of());
 
-    /** A URL without a name belongs to the name before it. */
+    /** Parses the list. A URL without a name is assigned to the preceding name. */
     static NamedUrls parse(String text) {
         if (text.contains("@")) {
-            // Checked first, because the errors below quote parts of the text, which could be parts of a password.
+            // Check this first: the errors below quote parts of the text and could leak a password.
             throw new IllegalArgumentException("expected URLs without user information");
         }
         Map<String, List<URI>> urls = new LinkedHashMap<>();
@@ -53,7 +52,7 @@ public record NamedUrls(Map<String, List<URI>> byName) {
         return byName.isEmpty();
     }
 
-    /** The URLs of a name; none if it is absent. */
+    /** Returns the URLs for a name, or an empty list if the name is absent. */
     public List<URI> of(String name) {
         return byName.getOrDefault(name, List.of());
     }

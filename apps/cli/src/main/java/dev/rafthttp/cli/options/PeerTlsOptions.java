@@ -20,7 +20,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options for TLS between members, named as in etcd. */
+/** Peer TLS options. The names match etcd's. */
 @Section("Peer TLS")
 public final class PeerTlsOptions {
     public static final String CERT_FILE = "--peer-cert-file";
@@ -84,18 +84,18 @@ public final class PeerTlsOptions {
             description = "Minimum TLS version: TLS1.2 or TLS1.3.")
     private TlsVersion minVersion = TlsVersion.TLS_1_2;
 
-    /** Whether none of these URLs is https. */
+    /** Returns true if none of the URLs uses https. */
     public static boolean arePlain(List<URI> urls) {
         return urls.stream().noneMatch(url -> url.getScheme().equals("https"));
     }
 
     /**
-     * Checks the options against each other and against the URLs, and reads the files.
+     * Validates the options and URLs, and verifies that the TLS files can be loaded.
      *
-     * @param listeners the URLs to listen on, by option. If none is https, TLS is only used to dial
-     * @param dialed the URLs of peers
-     * @param names the name of a member, for {@code {name}}
-     * @return empty if no option asks for TLS
+     * @param listeners the listen URLs by option. If none uses https, TLS applies only to outbound connections
+     * @param dialed the peer URLs
+     * @param names resolves the {@code {name}} placeholder for a member
+     * @return the TLS settings, or empty if no TLS option is set
      */
     public Optional<PeerTls> settings(
             Map<String, List<URI>> listeners, List<URI> dialed, Function<MemberId, String> names) {
@@ -123,7 +123,10 @@ public final class PeerTlsOptions {
         excludes(ALLOWED_HOSTNAME, allowedHostnames != null, ALLOWED_CN, allowedCns != null);
     }
 
-    /** Listeners are all https or all plain. A certificate that is used nowhere most likely means a missing "s". */
+    /**
+     * Checks that all listeners use the same scheme. An unused certificate is rejected, because it usually means that a
+     * URL has http instead of https.
+     */
     private void checkListeners(Map<String, List<URI>> listeners, List<URI> dialed) {
         boolean onlyDials = !clientCertAuth
                 && !arePlain(dialed)
@@ -136,7 +139,7 @@ public final class PeerTlsOptions {
         listeners.forEach((option, urls) -> checkScheme(option, urls, expectsHttps ? "https" : "http", expected));
     }
 
-    /** Rejects the first of an option's URLs that has another scheme. */
+    /** Throws {@link OptionException} if any URL does not use the given scheme. */
     public static void checkScheme(String option, List<URI> urls, String scheme, String expected) {
         for (URI url : urls) {
             if (!url.getScheme().equals(scheme)) {
@@ -174,7 +177,7 @@ public final class PeerTlsOptions {
     }
 
     private static <T> T from(String option, List<String> values, Function<List<String>, T> factory) {
-        // An option with only commas has no values, and must not mean that everything is allowed.
+        // A value of only commas yields an empty list, which must not be treated as "allow all".
         if (values.isEmpty()) {
             throw OptionException.missing("a value of " + option, "one or more, separated by commas");
         }

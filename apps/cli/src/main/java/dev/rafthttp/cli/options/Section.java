@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The heading under which the help lists a mixin's options. picocli's own way, an argument group, is instantiated anew
- * when one of its options is given, and then loses values from the environment.
+ * The help heading for a mixin's options. Used instead of picocli's argument groups, which are reinstantiated when one
+ * of their options is parsed and lose values set from the environment.
  */
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)

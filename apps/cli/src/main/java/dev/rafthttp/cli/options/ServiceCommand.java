@@ -7,7 +7,7 @@ import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A command that runs until it is stopped. */
+/** Base class for commands that run a service until stopped. */
 public abstract class ServiceCommand implements Callable<Integer> {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceCommand.class);
 
@@ -15,16 +15,16 @@ public abstract class ServiceCommand implements Callable<Integer> {
 
     private final CountDownLatch stop;
 
-    /** @param stop ends the command when it is counted down */
+    /** @param stop counted down to stop the command */
     protected ServiceCommand(CountDownLatch stop) {
         this.stop = stop;
     }
 
     /**
-     * Configures the log, and creates the service from the options.
+     * Configures logging and creates the service from the options.
      *
-     * @param listeners gets the URLs on which the service is going to listen
-     * @throws OptionException if they are invalid
+     * @param listeners collects the service's listen URLs
+     * @throws OptionException if the options are invalid
      */
     protected abstract Service create(Listeners listeners);
 
@@ -44,7 +44,9 @@ public abstract class ServiceCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** A node that got the signal too needs its messages carried while it transfers its leadership. */
+    /**
+     * Keeps forwarding messages until the node detaches, so that a node that is also stopping can transfer leadership.
+     */
     private static void drain(Service service) throws InterruptedException {
         LOG.info(
                 "shutting down when the node has detached, in {} ms at the latest; a second signal exits at once",

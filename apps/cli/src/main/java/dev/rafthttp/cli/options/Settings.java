@@ -14,20 +14,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Provides the value of an option that is not on the command line. For {@code --listen-node}, that is the environment
- * variable {@code RAFTHTTP_LISTEN_NODE}, or else {@code listen-node} in the configuration file. As in etcd, an empty
- * variable counts as unset.
+ * Supplies values for options that are absent from the command line. For example, {@code --listen-node} falls back to
+ * the {@code RAFTHTTP_LISTEN_NODE} environment variable, then to {@code listen-node} in the config file. As in etcd, an
+ * empty variable is treated as unset.
  */
 final class Settings implements IDefaultValueProvider {
     private static final String PREFIX = "RAFTHTTP_";
 
-    /** The launcher reads the first, and the benchmark's logback.xml the second. */
+    /** Variables that are not options. They are read by the launcher and the benchmark's logback.xml, respectively. */
     private static final Set<String> OTHER_VARIABLES = Set.of("RAFTHTTP_JAVA_OPTS", "RAFTHTTP_LOG_LEVEL");
 
     private final Map<String, String> environment;
     private final ConfigFile file;
 
-    /** Reads the configuration file that the command line or the environment names. */
+    /** Creates the settings, reading the config file if one is specified. */
     static Settings of(List<String> words, Map<String, String> environment) {
         return new Settings(environment, ConfigFile.find(words, environment));
     }
@@ -46,13 +46,16 @@ final class Settings implements IDefaultValueProvider {
         return value != null ? value : file.value(key(option));
     }
 
-    /** The value of an option in the environment; null if it is unset. */
+    /** Returns the value of an option's environment variable, or null if it is unset or empty. */
     static @Nullable String variable(Map<String, String> environment, String key) {
         String value = environment.get(variableName(key));
         return value == null || value.isEmpty() ? null : value;
     }
 
-    /** Rejects unknown keys in the file. Only warns of unknown variables, which may be meant for another command. */
+    /**
+     * Rejects unknown config file keys. Unknown variables only cause a warning, as they may be meant for another
+     * command.
+     */
     void check(CommandSpec command, Consumer<String> warnings) {
         Set<String> keys = command.options().stream().map(Settings::key).collect(Collectors.toSet());
         file.checkKeys(keys);

@@ -13,28 +13,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
-/** Ends the process on SIGTERM and Ctrl-C: in order, but within a deadline. A second signal ends it at once. */
+/** Shuts down gracefully on SIGTERM or SIGINT, subject to a deadline. A second signal halts the process immediately. */
 public final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
-    /** For what has no grace period of its own, such as the API's last responses and the log. */
+    /** Extra time for steps without their own grace period, such as finishing API responses and flushing the log. */
     private static final Duration MARGIN = Duration.ofSeconds(5);
 
     private static volatile Duration deadline = MARGIN.multipliedBy(2);
 
     private Shutdown() {}
 
-    /** Sets the deadline for a service. It may use its grace period twice: to drain, and to close. */
+    /** Sets the shutdown deadline. A service may use its grace period twice: once to drain and once to close. */
     static void allow(Duration grace) {
         deadline = grace.multipliedBy(2).plus(MARGIN);
     }
 
     /**
-     * Makes a signal end the process with the status of the command; the JVM alone would use the signal's. After the
-     * deadline the status is 1.
+     * Installs the signal handlers. On a signal, the process exits with the command's status instead of the JVM's
+     * signal status, or with 1 if the deadline expires.
      *
-     * @param stop tells the command to end
-     * @param status completed when it has
+     * @param stop requests that the command stop
+     * @param status completes with the command's exit status
      */
     public static void onSignal(Runnable stop, CompletableFuture<Integer> status) {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> endInOrder(stop, status), "shutdown"));
@@ -49,8 +49,8 @@ public final class Shutdown {
     }
 
     /**
-     * A shutdown hook sees only the first signal, so this uses {@code sun.misc.Signal}, which the JDK keeps for lack of
-     * a replacement (JEP 260). It goes by reflection because javac's warning about that class cannot be suppressed.
+     * Registers a signal handler. A shutdown hook cannot detect a second signal, so this uses {@code sun.misc.Signal}
+     * (JEP 260). Reflection avoids a javac warning that cannot be suppressed.
      */
     private static void handle(String name, Runnable action) {
         try {

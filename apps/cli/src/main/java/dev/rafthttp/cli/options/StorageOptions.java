@@ -8,7 +8,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options for the directories to which a sidecar or relay writes. */
+/** Storage options shared by the sidecar and the relay. */
 @Section("Storage")
 public class StorageOptions {
     @Option(
@@ -33,7 +33,7 @@ public class StorageOptions {
                     + " Default: leave 5% of the disk free, at most 1 GiB.")
     private @Nullable Long quota;
 
-    /** The storage, with the command's defaults for options that are not given. */
+    /** Returns the storage settings, using the given defaults for unset options. */
     public final Storage storage(Path defaultStateDir, UnaryOperator<Path> snapshotDirForStateDir) {
         Path state = Objects.requireNonNullElse(stateDir, defaultStateDir);
         return new Storage(

@@ -4,15 +4,15 @@ import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells systemd that a service of {@code Type=notify} is ready. */
+/** Readiness notification for systemd services with {@code Type=notify}. */
 final class Systemd {
     private static final Logger LOG = LoggerFactory.getLogger(Systemd.class);
 
     private Systemd() {}
 
     /**
-     * Does nothing unless systemd waits for it. Its socket takes datagrams, which Java cannot send to a Unix socket. So
-     * systemd's own program sends them, and the unit needs {@code NotifyAccess=all}.
+     * Notifies systemd if {@code NOTIFY_SOCKET} is set. Java does not support Unix datagram sockets, so this runs
+     * {@code systemd-notify}, which requires {@code NotifyAccess=all} in the unit.
      */
     static void notifyReady() throws InterruptedException {
         if (System.getenv().getOrDefault("NOTIFY_SOCKET", "").isEmpty()) {

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that are settings of the transport's builder, which validates them and has their defaults. */
+/** Options that map to transport builder settings. The builder provides the validation and the defaults. */
 @Section("Transport")
 public final class TransportOptions {
     public static final String PROXY_URL = "--peer-proxy-url";
@@ -116,7 +116,9 @@ public final class TransportOptions {
             description = "Time that messages and requests in progress may take during shutdown.")
     private Duration grace = Duration.ZERO;
 
-    /** The validated settings, except for the forward proxy, which a relay uses only for some of its transports. */
+    /**
+     * Returns the validated settings. Excludes the forward proxy, because a relay applies it to only some transports.
+     */
     public TransportSettings settings() {
         JettyRaftTransport.Builder scratch = scratchBuilder();
         applyTo(scratch);
@@ -126,7 +128,7 @@ public final class TransportOptions {
                 .with(this::applyTo);
     }
 
-    /** The validated forward proxy. */
+    /** Validates and returns the forward proxy URL, if set. */
     public Optional<URI> forwardProxy() {
         set(PROXY_URL, proxy, scratchBuilder()::forwardProxy);
         return Optional.ofNullable(proxy);
@@ -159,12 +161,12 @@ public final class TransportOptions {
         }
     }
 
-    /** A builder that only validates values, before the command has created or bound anything. */
+    /** Returns a throwaway builder for validating values before any resources are created. */
     public static JettyRaftTransport.Builder scratchBuilder() {
         return JettyRaftTransport.builder(new MemberId(1), new ClusterId(1));
     }
 
-    /** Gives an option's value, if it has one, to a builder's method, and attributes a rejection to the option. */
+    /** Passes a non-null value to a builder method, and converts a validation failure to an {@link OptionException}. */
     public static <T> void set(String option, @Nullable T value, Consumer<T> setting) {
         try {
             if (value != null) {

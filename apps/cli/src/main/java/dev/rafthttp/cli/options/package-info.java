@@ -1,7 +1,4 @@
-/**
- * What all commands share: common options, where their values come from, how they are checked, how errors are
- * reported, and the log.
- */
+/** Infrastructure shared by all commands: option parsing and validation, error reporting, and logging. */
 @NullMarked
 package dev.rafthttp.cli.options;
 

@@ -14,8 +14,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /**
- * {@code rafthttp insert}: prints an {@link InsertionPlan}. etcdctl asks the cluster, because it already has the
- * credentials.
+ * {@code rafthttp insert}: prints an {@link InsertionPlan}. Reads etcdctl's output instead of querying the cluster, so
+ * that it needs no credentials.
  */
 @Command(
         name = "insert",

@@ -13,8 +13,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The commands that put relays into a running cluster, one member at a time. If all members are on one host, one relay takes over their
- * peer URLs. Otherwise each gets a relay beside it, and a new peer URL on loopback. Immutable.
+ * The commands that insert relays into a running cluster, one member at a time. If all members share a host, a single
+ * relay takes over their peer URLs. Otherwise, each member is assigned a local relay and a new loopback peer URL.
+ * Immutable.
  */
 final class InsertionPlan {
     private static final String LOOPBACK = "127.0.0.1";
@@ -27,13 +28,13 @@ final class InsertionPlan {
     private final String scheme;
 
     /**
-     * @param offset from a member's peer URL to its target
-     * @param firstFrontend beside the members: the port of the first new peer URL
-     * @param uplink beside the members: where the relays listen for each other
+     * @param offset the difference between a member's target port and its peer URL port
+     * @param firstFrontend the port of the first new peer URL; used only with multiple hosts
+     * @param uplink the port for relay-to-relay traffic; used only with multiple hosts
      */
     record Ports(int offset, int firstFrontend, int uplink) {}
 
-    /** @throws IllegalArgumentException saying why this cluster cannot get relays as it is */
+    /** @throws IllegalArgumentException if the cluster layout is unsupported or the ports conflict */
     InsertionPlan(MemberList cluster, Ports ports) {
         this.cluster = cluster;
         this.ports = ports;
@@ -70,7 +71,7 @@ final class InsertionPlan {
         }
     }
 
-    /** No two listeners of a host may have the same port, not even for a moment. */
+    /** Checks that the listeners on each host use distinct ports at every step of the migration. */
     private void checkPorts() {
         for (ListedMember local : members) {
             List<Integer> used = new ArrayList<>();
@@ -94,7 +95,7 @@ final class InsertionPlan {
         return members.stream().map(value).collect(Collectors.toSet());
     }
 
-    /** Comments, and commands for a shell. */
+    /** Returns the plan as shell commands and comments. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add("# Cluster " + cluster.cluster() + ": "
@@ -154,7 +155,9 @@ final class InsertionPlan {
         return "rafthttp relay " + String.join(" \\\n    ", all);
     }
 
-    /** Both URLs, so that the relay finds a member before its restart and after it. */
+    /**
+     * Lists the old and the new URL of each member, so that the relay can reach it both before and after its restart.
+     */
     private String targets(List<ListedMember> direct) {
         return RelayArguments.TARGETS + " "
                 + direct.stream()

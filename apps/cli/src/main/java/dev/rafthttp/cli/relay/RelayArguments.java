@@ -160,9 +160,9 @@ final class RelayArguments {
     }
 
     /**
-     * The validated options. Some depend on the cluster's identity, which may have to be looked up first.
+     * The validated options. Some depend on the cluster identity, which may have to be discovered first.
      *
-     * @param derived the identity that follows from {@code --initial-cluster}; empty without that option
+     * @param derived the identity derived from {@code --initial-cluster}, or empty if that option is unset
      */
     record Plan(
             Optional<Identity> derived,
@@ -171,10 +171,10 @@ final class RelayArguments {
             Function<Identity, RelayOptions> options) {}
 
     /**
-     * Checks the options against each other.
+     * Validates the options and returns the resulting plan.
      *
-     * @param listeners gets the URLs on which the relay is going to listen
-     * @throws OptionException at the first error
+     * @param listeners collects the relay's listen URLs
+     * @throws OptionException if the options are invalid
      */
     Plan plan(Listeners listeners) {
         checkMode();
@@ -195,7 +195,7 @@ final class RelayArguments {
                         .orElse(known.cluster().toString()))
                 .orElse(local.orElse("cluster"));
         Storage storage = directories.storage(Directories.usual(owner, "relay"), state -> state.resolve("snapshots"));
-        // Only an upload has checksums, and it has to be stored.
+        // Checksums apply only to snapshot uploads, which must be stored on disk.
         OptionException.excludes(
                 TransportOptions.CHECKSUMS + " on",
                 transport.checksums == Checksums.ON,
@@ -225,7 +225,7 @@ final class RelayArguments {
                         testing.experiment()));
     }
 
-    /** Uplinks, and what applies only to them, exist only beside a member. */
+    /** Checks that uplink-related options are used only with {@code --local}. */
     private void checkMode() {
         boolean isLocal = routes.local != null;
         requires(UPLINKS, !routes.uplinks.isEmpty(), LOCAL, isLocal);
@@ -244,7 +244,7 @@ final class RelayArguments {
         });
     }
 
-    /** Without {@code --initial-cluster}, the relay needs a member to ask. */
+    /** Checks that the relay can discover the cluster from a running member when {@code --initial-cluster} is unset. */
     private void checkLookup() {
         requires(FOLLOW_MEMBERS + "=false", !cluster.follows, INITIAL_CLUSTER, false);
         requires(MEMBER_IDS, !cluster.memberIds.isEmpty(), INITIAL_CLUSTER, false);
@@ -301,7 +301,7 @@ final class RelayArguments {
         return routes.local == null || routes.local.equals(name);
     }
 
-    /** Where the relay first looks for a member of {@code --initial-cluster}. */
+    /** Returns the initial next hop for a member listed in {@code --initial-cluster}. */
     private URI nextHop(String name) {
         List<URI> given = (isDirect(name) ? routes.targets : routes.uplinks).of(name);
         if (!given.isEmpty()) {
@@ -338,7 +338,10 @@ final class RelayArguments {
                 .forEach(name -> listeners.checkNoLoop(TARGET_PORT_OFFSET, nextHop(name)));
     }
 
-    /** The URLs whose scheme the frontends have, by option. If the relay has no URL yet, these are the targets. */
+    /**
+     * Returns the URLs that determine the frontend scheme, by option. Falls back to the targets if no listen URL is
+     * configured.
+     */
     private Map<String, List<URI>> listenUrls() {
         if (cluster.initialCluster.isEmpty() && routes.listenUplink == null) {
             return Map.of(TARGETS, routes.targets.all());
@@ -349,7 +352,10 @@ final class RelayArguments {
         return urls;
     }
 
-    /** Next hops have the scheme of the listeners, unless TLS is only for dialing. The relay supplies member names. */
+    /**
+     * Returns the TLS settings. Next hops must use the same scheme as the listeners, unless TLS is outbound only. The
+     * relay resolves member names later.
+     */
     private Optional<PeerTls> tls(boolean listensPlain) {
         List<URI> nextHops = Stream.concat(routes.targets.all().stream(), routes.uplinks.all().stream())
                 .toList();

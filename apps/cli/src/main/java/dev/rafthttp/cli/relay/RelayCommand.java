@@ -14,7 +14,7 @@ import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The command {@code rafthttp relay}. */
+/** {@code rafthttp relay}: runs a relay for an etcd cluster. */
 @Command(
         name = "relay",
         description = "Relay the peer traffic of an etcd cluster. The relay listens on the members' advertised URLs,"
@@ -37,7 +37,7 @@ public final class RelayCommand extends ServiceCommand {
 
     private final CountDownLatch stop;
 
-    /** @param stop ends the command when it is counted down */
+    /** @param stop counted down to stop the command */
     public RelayCommand(CountDownLatch stop) {
         super(stop);
         this.stop = stop;

@@ -1,4 +1,4 @@
-/** {@code rafthttp relay}: its options and their validation. */
+/** The {@code rafthttp relay} and {@code rafthttp insert} commands. */
 @NullMarked
 package dev.rafthttp.cli.relay;
 

@@ -46,7 +46,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The command-line options of a sidecar, which {@code sidecar} and {@code verify-node} share. */
+/** Command-line options shared by {@code sidecar} and {@code verify-node}. */
 public final class SidecarArguments {
     private static final String MEMBER_ID = "--member-id";
     private static final String CLUSTER_ID = "--cluster-id";
@@ -170,10 +170,10 @@ public final class SidecarArguments {
     }
 
     /**
-     * Checks the options against each other.
+     * Validates the arguments and returns the sidecar options.
      *
-     * @param listeners gets the URLs on which the sidecar is going to listen
-     * @throws OptionException at the first error
+     * @param listeners collects the sidecar's listen URLs
+     * @throws OptionException if the arguments are invalid
      */
     public SidecarOptions options(Listeners listeners) {
         SidecarOptions.Cluster cluster = hasIds() ? clusterByIds() : clusterByNames();
@@ -194,13 +194,13 @@ public final class SidecarArguments {
                 testing.experiment());
     }
 
-    /** Rejects the options that only work with real peers. */
+    /** Rejects peer TLS and proxy options, which simulated peers do not support. */
     public void checkPlainAndDirect(String command, SidecarOptions.Cluster cluster) {
         excludes(TransportOptions.PROXY_URL, transport.forwardProxy().isPresent(), command, true);
         excludes("peer TLS", tls(cluster).isPresent(), command, true);
     }
 
-    /** The option from which the URLs to listen on for peers come. */
+    /** Returns the name of the option that supplies the peer listen URLs. */
     private String listenOption() {
         if (!member.listen.isEmpty()) {
             return LISTEN_PEER_URLS;
@@ -245,7 +245,9 @@ public final class SidecarArguments {
         return cluster(member.clusterId, member.id, urls, Map.of());
     }
 
-    /** An ID may be repeated for further URLs, but not in another spelling, which suggests that two were meant. */
+    /**
+     * Returns the peer URLs by ID. An ID may repeat, but a different spelling (0B and b) is rejected as a likely typo.
+     */
     private Map<MemberId, List<URI>> peerUrls() {
         Map<MemberId, List<URI>> urls = new LinkedHashMap<>();
         Map<MemberId, String> spellings = new HashMap<>();

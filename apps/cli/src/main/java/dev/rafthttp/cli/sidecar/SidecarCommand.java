@@ -12,7 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The command {@code rafthttp sidecar}. */
+/** {@code rafthttp sidecar}: runs the transport for one Raft node. */
 @Command(
         name = "sidecar",
         description = "Carry the messages of one Raft node. The node can be written in any language, and talks to"
@@ -33,7 +33,7 @@ public final class SidecarCommand extends ServiceCommand {
     @Mixin
     private final LogOptions log = new LogOptions();
 
-    /** @param stop ends the command when it is counted down */
+    /** @param stop counted down to stop the command */
     public SidecarCommand(CountDownLatch stop) {
         super(stop);
     }

@@ -1,4 +1,4 @@
-/** {@code rafthttp sidecar}: its options and their validation. */
+/** The {@code rafthttp sidecar} command. */
 @NullMarked
 package dev.rafthttp.cli.sidecar;
 

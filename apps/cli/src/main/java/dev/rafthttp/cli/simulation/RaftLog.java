@@ -4,12 +4,12 @@ import dev.rafthttp.raftpb.Entry;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The entries of a simulated peer since its last snapshot, and how far they are committed. Not thread-safe. */
+/** The in-memory Raft log of a simulated peer. Not thread-safe. */
 final class RaftLog {
     private final List<Entry> entries = new ArrayList<>();
     private long committed;
 
-    /** The last entry that the snapshot stands for; 0 without a snapshot. */
+    /** Index of the last entry covered by the snapshot, or 0 if there is no snapshot. */
     private long snapshotIndex;
 
     private long snapshotTerm;
@@ -26,7 +26,7 @@ final class RaftLog {
         return committed;
     }
 
-    /** The term of an entry; 0 for the one before the first, and for those there are not. */
+    /** Returns the term at the given index, or 0 if the index is compacted or beyond the end of the log. */
     long termAt(long index) {
         if (index == snapshotIndex) {
             return snapshotTerm;
@@ -52,15 +52,17 @@ final class RaftLog {
         return index <= lastIndex() && termAt(index) == term;
     }
 
-    /** Whether a log with this last entry is at least as up to date as this one: Raft's condition for a vote. */
+    /**
+     * Returns true if a log ending at this index and term is at least as up to date as this log (Raft section 5.4.1).
+     */
     boolean isUpToDate(long index, long term) {
         return term > lastTerm() || (term == lastTerm() && index >= lastIndex());
     }
 
     /**
-     * Appends what is not there yet, in place of what contradicts it.
+     * Appends new entries, truncating any conflicting suffix.
      *
-     * @throws IllegalStateException if that is committed, which no leader may do
+     * @throws IllegalStateException if an entry conflicts with a committed entry or would leave a gap
      */
     void append(List<Entry> more) {
         for (Entry entry : more) {
@@ -77,7 +79,7 @@ final class RaftLog {
         }
     }
 
-    /** Commits up to an index, but no further than there are entries; returns what that adds. */
+    /** Advances the commit index, capped at the last index, and returns the newly committed entries. */
     List<Entry> commit(long index) {
         long until = Math.min(index, lastIndex());
         if (until <= committed) {

@@ -9,9 +9,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A simulated Raft member. It follows and votes as etcd's {@code raft.Step} does, and leads only when told to, with
- * empty entries. It has no timers and does no I/O: the caller sends the messages that its methods return. It also
- * understands MicroRaft's heartbeats, which have a log position. All state is in memory. Thread-safe.
+ * A simulated, in-memory Raft member. It follows and votes like etcd's {@code raft.Step}, and also accepts MicroRaft
+ * heartbeats, which carry a log position. It becomes leader only through {@link #lead} and appends only empty entries.
+ *
+ * <p>This class has no timers or I/O: the caller sends the messages that its methods return. Thread-safe.
  */
 public final class SimulatedPeer {
     private final long id;
@@ -31,7 +32,7 @@ public final class SimulatedPeer {
         this.committed = committed;
     }
 
-    /** Processes a message, and returns the response, if there is one. */
+    /** Processes a message and returns the response, if any. */
     public synchronized Optional<Message> step(Message m) {
         boolean isCandidacy = m.getType() == MessageType.MsgVote || m.getType() == MessageType.MsgPreVote;
         if (m.getTerm() > term && m.getType() != MessageType.MsgPreVote) {
@@ -61,7 +62,9 @@ public final class SimulatedPeer {
         };
     }
 
-    /** A deposed leader learns the term from a response, and a candidate of an old term is rejected. */
+    /**
+     * Responds to a message from an older term, so that a deposed leader or stale candidate learns the current term.
+     */
     private Optional<Message> rejectStaleTerm(Message m) {
         return switch (m.getType()) {
             case MsgApp, MsgHeartbeat ->
@@ -79,8 +82,8 @@ public final class SimulatedPeer {
             return response.setIndex(log.committed()).build();
         }
         if (!log.has(m.getIndex(), m.getLogTerm())) {
-            // WIRE: etcd's Raft expects the rejected index, and the follower's last as the hint. After a heartbeat,
-            // MicroRaft expects the follower's next index, and the rejected entry as the hint.
+            // WIRE: etcd's Raft expects the rejected index, with the follower's last index as the hint. In response to
+            // a heartbeat, MicroRaft expects the follower's next index, with the rejected index as the hint.
             boolean isHeartbeat = m.getType() == MessageType.MsgHeartbeat;
             return response.setReject(true)
                     .setIndex(isHeartbeat ? log.lastIndex() + 1 : m.getIndex())
@@ -103,7 +106,7 @@ public final class SimulatedPeer {
     }
 
     private Message onHeartbeat(Message m) {
-        // The leader sends no commit index beyond what this member has acknowledged.
+        // The leader caps the commit index at this member's match index.
         commit(m.getCommit());
         return respond(m, MessageType.MsgHeartbeatResp)
                 .setContext(m.getContext())
@@ -123,7 +126,9 @@ public final class SimulatedPeer {
                 .build();
     }
 
-    /** A leader's log holds only what its follower has acknowledged. */
+    /**
+     * Handles a follower's response. As leader, this peer stores only the log position that the follower acknowledged.
+     */
     private void onResponse(Message m) {
         if (leader != id) {
             return;
@@ -148,19 +153,22 @@ public final class SimulatedPeer {
         return Message.newBuilder().setType(type).setFrom(id).setTo(to).setTerm(term);
     }
 
-    /** Replaces the log with a snapshot that ends at this entry, or with nothing if the index is 0. */
+    /** Replaces the log with a snapshot at the given position. An index of 0 clears the log. */
     public synchronized void resetLog(long lastIndex, long lastTerm) {
         log.reset(lastIndex, lastTerm);
     }
 
-    /** Does the same only if that is not behind the log: a way to join a cluster without replicating its history. */
+    /**
+     * Like {@link #resetLog}, but never moves the log backward. Lets the peer join a cluster without replicating its
+     * log.
+     */
     public synchronized void catchUp(long lastIndex, long lastTerm) {
         if (log.isUpToDate(lastIndex, lastTerm)) {
             log.reset(lastIndex, lastTerm);
         }
     }
 
-    /** Becomes the leader of a term, without an election. A leader has one follower. */
+    /** Becomes leader for the given term without an election. Only one follower is supported. */
     public synchronized void lead(long newTerm) {
         term = newTerm;
         vote = id;
@@ -169,12 +177,14 @@ public final class SimulatedPeer {
         rejections = 0;
     }
 
-    /** The leader's heartbeat. */
+    /** Returns a MsgHeartbeat for the follower. */
     public synchronized Message heartbeat(long to) {
         return fromLeader(MessageType.MsgHeartbeat, to, log.lastIndex()).build();
     }
 
-    /** The leader's MsgApp with {@code count} empty entries after the index, which may be unacknowledged so far. */
+    /**
+     * Returns a MsgApp with {@code count} empty entries following index {@code after}, which need not be acknowledged.
+     */
     public synchronized Message append(long to, long after, int count) {
         Message.Builder append = fromLeader(MessageType.MsgApp, to, after);
         for (int i = 1; i <= count; i++) {
@@ -183,7 +193,7 @@ public final class SimulatedPeer {
         return append.build();
     }
 
-    /** The leader's request that its follower start an election at once. */
+    /** Returns a MsgTimeoutNow, which makes the follower start an election immediately. */
     public synchronized Message transferLeadership(long to) {
         return fromLeader(MessageType.MsgTimeoutNow, to, log.lastIndex()).build();
     }
@@ -195,27 +205,25 @@ public final class SimulatedPeer {
                 .setCommit(log.lastTerm() == term ? log.lastIndex() : 0);
     }
 
-    /** The number of responses that it has received since {@link #lead}. */
+    /** Returns the number of responses received since the last call to {@link #lead}. */
     public synchronized int responses() {
         return responses;
     }
 
-    /** The number of those that were rejections. */
+    /** Returns the number of rejections received since the last call to {@link #lead}. */
     public synchronized int rejections() {
         return rejections;
     }
 
-    /** The index of the last entry of the log. */
     public synchronized long lastIndex() {
         return log.lastIndex();
     }
 
-    /** The term of the last entry of the log. */
     public synchronized long lastTerm() {
         return log.lastTerm();
     }
 
-    /** A request of this member to the leader, with what it is about. Such requests have no term. */
+    /** Returns a request to the current leader, such as a MsgProp or MsgReadIndex. These requests carry no term. */
     public synchronized Message toLeader(MessageType type, ByteString data) {
         return Message.newBuilder()
                 .setType(type)
@@ -225,22 +233,22 @@ public final class SimulatedPeer {
                 .build();
     }
 
-    /** The index in the last response to a MsgReadIndex; 0 before the first. */
+    /** Returns the index in the latest MsgReadIndexResp, or 0 if none was received. */
     public synchronized long readIndex() {
         return readIndex;
     }
 
-    /** Who leads, as far as it knows; 0 if nobody. */
+    /** Returns the ID of the current leader, or 0 if unknown. */
     public synchronized long leader() {
         return leader;
     }
 
-    /** The commit index. */
+    /** Returns the commit index. */
     public synchronized long committed() {
         return log.committed();
     }
 
-    /** How many entries it has acknowledged, repeated ones included. */
+    /** Returns the number of acknowledged entries, including duplicates. */
     public synchronized int acknowledged() {
         return acknowledged;
     }

@@ -1,4 +1,4 @@
-/** The simulated Raft member that {@code verify-node} and the tests against etcd put in a peer's place. */
+/** A simulated Raft member, used by {@code verify-node} and the etcd interoperability tests. */
 @NullMarked
 package dev.rafthttp.cli.simulation;
 

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the command reads of {@code GET /v1/status}, whose names these are. A sidecar has {@code member} and
- * {@code peers}; a relay has {@code directions}.
+ * The subset of the {@code GET /v1/status} response that the command uses. Component names match the JSON fields. Only
+ * a sidecar returns {@code member} and {@code peers}; only a relay returns {@code directions}.
  */
 record Status(
         String cluster,

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code rafthttp status}: prints the essentials of the dashboard. */
+/** {@code rafthttp status}: prints a summary of the cluster status. */
 @Command(
         name = "status",
         description = "Print the status of a running sidecar or relay. It shows problems, the leader, the quorum, each"

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The status of a sidecar or relay as text for a terminal. What the status does not show is left out. */
+/** Formats the status of a sidecar or relay for a terminal, omitting unknown values. */
 final class StatusReport {
     private final Status status;
     private final Status.Raft raft;
@@ -148,7 +148,7 @@ final class StatusReport {
         return isMute(id) ? "no response" : follower(id).isPresent() ? "follower" : "-";
     }
 
-    /** Whether a follower can be reached, but leaves the leader without responses. */
+    /** Returns true if a follower is reachable but is not responding to the leader. */
     private boolean isMute(String id) {
         return !raft.unreachable().contains(id)
                 && follower(id).filter(it -> !it.responding()).isPresent();

@@ -1,4 +1,4 @@
-/** {@code rafthttp status}: prints the state of a cluster as a sidecar or relay sees it. */
+/** {@code rafthttp status}: prints the cluster status reported by a sidecar or relay. */
 @NullMarked
 package dev.rafthttp.cli.status;
 

@@ -10,15 +10,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The members that a sidecar or relay knows.
+ * The member names reported by a sidecar or relay.
  *
- * @param byId the name of each by its hexadecimal ID; the ID of one without a name
+ * @param byId names by hexadecimal member ID; an unnamed member maps to its ID
  */
 public record MemberNames(Map<String, String> byId) {
-    /** The two IDs in a line of the tap, with the blanks that fill their columns. */
+    /** Matches the sender and recipient IDs in a tap line, including their column padding. */
     private static final Pattern ENDS = Pattern.compile(" +(\\S+) → (\\S+) +");
 
-    /** Reads the response to {@code GET /v1/status}. */
+    /** Extracts the member names from a {@code GET /v1/status} response. */
     public static MemberNames of(JsonObject status) {
         MemberNames names = new MemberNames(new LinkedHashMap<>());
         boolean isSidecar = status.has("member");
@@ -37,7 +37,7 @@ public record MemberNames(Map<String, String> byId) {
         byId.put(id, name.isEmpty() ? id : Terminal.oneLine(name));
     }
 
-    /** The name of a member, or else its ID. */
+    /** Returns the member's name, or its ID if it has no name. */
     public String of(String id) {
         return byId.getOrDefault(id, id);
     }
@@ -46,7 +46,7 @@ public record MemberNames(Map<String, String> byId) {
         return byId.keySet().stream().filter(id -> of(id).equals(name)).findFirst();
     }
 
-    /** A line of the tap with names in the place of IDs. */
+    /** Replaces the member IDs in a tap line with names. */
     String inLine(String line) {
         int width = byId.values().stream().mapToInt(String::length).max().orElse(1);
         return ENDS.matcher(line)

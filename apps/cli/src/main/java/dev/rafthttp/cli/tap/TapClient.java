@@ -26,8 +26,8 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests the status and {@link Tap#PATH} from a sidecar or relay. Used by one thread. Any thread may close it, which ends the
- * response.
+ * An HTTP client for the status and {@link Tap#PATH} endpoints of a sidecar or relay. Not thread-safe, except that any
+ * thread may call {@link #close} to abort a request.
  */
 public final class TapClient implements AutoCloseable {
     private static final String NO_STATUS = "its /v1/status is not that of a sidecar or relay";
@@ -37,14 +37,14 @@ public final class TapClient implements AutoCloseable {
     private final Map<String, String> headers;
     private final StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
 
-    /** What is done with the lines of a response. */
+    /** Consumes the body of a tap response. */
     public interface ResponseReader {
         void read(InputStream lines) throws IOException;
     }
 
     /**
      * @param node {@code http(s)://HOST:PORT} or {@code unix:/PATH}
-     * @param trusted the CA that must have issued its certificate; empty for the CAs that the JVM trusts
+     * @param trusted the CA for verifying the server certificate, or empty to use the JVM's trust store
      * @param json whether to request JSON instead of text
      */
     TapClient(URI node, Optional<TokenFile> token, Optional<TrustedCa> trusted, boolean json) {
@@ -55,9 +55,9 @@ public final class TapClient implements AutoCloseable {
     }
 
     /**
-     * The response to {@code GET /v1/status}.
+     * Returns the response to {@code GET /v1/status}.
      *
-     * @throws CannotRunException if there is none, or it is not that of a sidecar or relay
+     * @throws CannotRunException if the request fails or the server is not a sidecar or relay
      */
     public JsonObject status() throws InterruptedException {
         try (Reader body = new InputStreamReader(http.get("/v1/status", Map.of()), StandardCharsets.UTF_8)) {
@@ -81,7 +81,7 @@ public final class TapClient implements AutoCloseable {
         }
     }
 
-    /** Requests only messages with this value. Does nothing if the value is null. */
+    /** Adds a message filter to the tap request. A null value is ignored. */
     void filter(String name, @Nullable String value) {
         if (value != null) {
             query.add(name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8));
@@ -89,11 +89,11 @@ public final class TapClient implements AutoCloseable {
     }
 
     /**
-     * Reads the response, which has a line per message, until the command is told to stop.
+     * Streams the tap response, one line per message, until stopped.
      *
-     * @param stop reaches 0 when the command is told to stop
-     * @param reader is called when the response begins
-     * @throws CannotRunException if the request or the reader fails, or the other side ends the response
+     * @param stop counted down to stop reading
+     * @param reader called once the response headers arrive
+     * @throws CannotRunException if the request or the reader fails, or the server ends the response
      */
     public void read(CountDownLatch stop, ResponseReader reader) throws InterruptedException {
         closeAt(stop);
@@ -107,7 +107,7 @@ public final class TapClient implements AutoCloseable {
         }
     }
 
-    /** Closes the client when the command is told to stop. */
+    /** Starts a daemon thread that closes this client when {@code stop} is counted down. */
     private void closeAt(CountDownLatch stop) {
         Thread watch = new Thread(
                 () -> {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code rafthttp tap}: shows the messages that pass through a sidecar or relay. */
+/** {@code rafthttp tap}: prints the messages that pass through a sidecar or relay. */
 @Command(
         name = "tap",
         description = "Print the messages that pass through a running sidecar or relay. Each line has the time, sender,"
@@ -74,7 +74,7 @@ public final class TapCommand implements Callable<Integer> {
             description = "Write the JSON lines to this file, for the check command. Replaces an existing file.")
     private @Nullable File output;
 
-    /** @param stop ends the command when it reaches 0 */
+    /** @param stop counted down to stop the command */
     public TapCommand(PrintStream out, CountDownLatch stop) {
         this.out = out;
         this.stop = stop;
@@ -101,7 +101,7 @@ public final class TapCommand implements Callable<Integer> {
         }
     }
 
-    /** A name wins, because names such as {@code a} are also IDs. */
+    /** Resolves a member name or ID. Names take precedence, because a name such as {@code a} is also a valid ID. */
     private static @Nullable String id(String option, @Nullable String member, MemberNames names) {
         if (member == null) {
             return null;
@@ -113,7 +113,9 @@ public final class TapCommand implements Callable<Integer> {
                         .toString());
     }
 
-    /** Creates the file once the tap is attached, so that a script can wait for it. */
+    /**
+     * Writes the trace to a file. The file is created only after the tap has attached, so that scripts can wait for it.
+     */
     private static void record(InputStream lines, File file) throws IOException {
         try (OutputStream trace = new FileOutputStream(file)) {
             lines.transferTo(trace);
@@ -125,7 +127,7 @@ public final class TapCommand implements Callable<Integer> {
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
             out.writeBytes(((json ? line : names.inLine(line)) + "\n").getBytes(StandardCharsets.UTF_8));
             if (out.checkError()) {
-                // Nobody reads any more, as after "| head".
+                // Standard output was closed, for example by "| head".
                 stop.countDown();
                 return;
             }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The options of a command that talks to the API of a running sidecar or relay. */
+/** Options for connecting to the API of a running sidecar or relay. */
 @Section("Connection")
 public final class TapSource {
     private static final String NODE = "--node";
@@ -41,7 +41,7 @@ public final class TapSource {
     private @Nullable TrustedCa trustedCa;
 
     /**
-     * Returns a client, which the caller closes.
+     * Returns a new client, which the caller must close.
      *
      * @param json whether to request JSON instead of text
      */

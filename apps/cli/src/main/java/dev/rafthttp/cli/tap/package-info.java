@@ -1,4 +1,4 @@
-/** {@code rafthttp tap}: prints the messages that pass a running sidecar or relay. */
+/** {@code rafthttp tap}: prints the messages that pass through a running sidecar or relay. */
 @NullMarked
 package dev.rafthttp.cli.tap;
 

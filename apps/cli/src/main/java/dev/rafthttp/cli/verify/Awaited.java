@@ -4,22 +4,24 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Something that other threads change while a check waits for it. They change it under its lock, or call {@link #changed}. */
+/**
+ * Base class for state that checks can wait on. Writers must either update the state while holding this object's
+ * monitor or call {@link #changed} afterward.
+ */
 abstract class Awaited {
-    /** Conditions may also depend on the time. */
+    /** Conditions are also polled, because they may depend on elapsed time. */
     private static final long LOOK_EVERY_MILLIS = 50;
 
-    /** Wakes up who waits. */
+    /** Wakes all waiting threads. */
     final synchronized void changed() {
         notifyAll();
     }
 
     /**
-     * Waits for a condition.
+     * Waits until a condition is true or the timeout expires.
      *
-     * @param atMost how long it may take
-     * @param condition called under the lock
-     * @return whether it has come true
+     * @param condition evaluated while holding this object's monitor
+     * @return false if the wait timed out
      */
     final synchronized boolean await(Duration atMost, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + atMost.toNanos();

@@ -16,8 +16,8 @@ import java.util.List;
 import org.eclipse.jetty.util.IO;
 
 /**
- * What surrounds the node while it is tried: a real sidecar, which can be killed and started again, and the peers behind
- * it, which are simulated. Belongs to one thread.
+ * The environment of the node under test: a real, restartable sidecar and a cluster of simulated peers. Not
+ * thread-safe.
  */
 final class NodeFixture implements AutoCloseable {
     private static final Duration GRACE = Duration.ofMillis(100);
@@ -32,8 +32,8 @@ final class NodeFixture implements AutoCloseable {
     private Sidecar sidecar;
 
     /**
-     * @param timeout how long the node may take for whatever it must do
-     * @param entries after how many entries the node's log has lost its beginning
+     * @param timeout the time limit for each step of a check
+     * @param entries the number of entries after which the node compacts its log
      */
     NodeFixture(SidecarOptions options, Duration timeout, int entries) {
         this.options = options;
@@ -60,12 +60,12 @@ final class NodeFixture implements AutoCloseable {
         sidecar.start();
     }
 
-    /** Kills the sidecar, and starts it again without its directories, as in a container without a volume. */
+    /** Kills the sidecar and restarts it with empty directories, like a container without a volume. */
     void restart() {
         replaceWith(next(options));
     }
 
-    /** As {@link #restart}, but the new sidecar has no peers until the node sets them. */
+    /** Like {@link #restart}, but the new sidecar has no peers until the node sets them. */
     void restartWithoutPeers() {
         SidecarOptions.Cluster old = options.cluster();
         replaceWith(next(new SidecarOptions(
@@ -79,7 +79,9 @@ final class NodeFixture implements AutoCloseable {
                 options.experiment())));
     }
 
-    /** The successor is constructed first, so that the outage is short: a leader may step down during it. */
+    /**
+     * Swaps in an already constructed sidecar. This keeps the outage short, so that a leader is unlikely to step down.
+     */
     private void replaceWith(Sidecar successor) {
         requests.cut();
         sidecar.kill();
@@ -103,17 +105,17 @@ final class NodeFixture implements AutoCloseable {
         return cluster;
     }
 
-    /** How many messages the sidecar has handed to the node since its last start. */
+    /** Returns the number of messages delivered to the node since the sidecar last started. */
     long handedOver() {
         return sidecar.handedOver();
     }
 
-    /** How many of the node's messages the sidecar has dropped as {@code unknown_peer} since its last start. */
+    /** Returns the number of messages dropped as {@code unknown_peer} since the sidecar last started. */
     long sentToUnknownPeers() {
         return sidecar.unsent(DropReason.UNKNOWN_PEER);
     }
 
-    /** Returns snapshot data of the given size. */
+    /** Returns zero-filled snapshot data of the given size. */
     SnapshotSource zeros(long bytes) {
         Path path = folder.resolve("zeros");
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {

@@ -18,9 +18,9 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** The requests that the node makes to its sidecar, over all runs of the sidecar. Can make them fail. Thread-safe. */
+/** Tracks the node's API requests across sidecar restarts, and injects failures into them. Thread-safe. */
 final class NodeRequests extends Awaited {
-    /** A frame whose message ends inside its first field. */
+    /** A frame whose message is truncated in its first field. */
     private static final byte[] INVALID_FRAME = {0, 0, 0, 0, 0, 0, 0, 2, 8, (byte) 0x80};
 
     private final AtomicBoolean isInvalidFrameDue = new AtomicBoolean();
@@ -31,7 +31,7 @@ final class NodeRequests extends Awaited {
     private int failingPeerUpdates;
     private long lastNanos = System.nanoTime();
 
-    /** What a node asks for. */
+    /** The API requests that are tracked. */
     enum Kind {
         STATUS("GET /v1/status"),
         SEND("POST /v1/messages"),
@@ -73,7 +73,7 @@ final class NodeRequests extends Awaited {
         }
     }
 
-    /** A handler that notes each request, and passes it on. */
+    /** Wraps the API handler to record requests and inject failures. */
     Handler before(Handler api) {
         return new Handler.Wrapper(api) {
             @Override
@@ -95,7 +95,7 @@ final class NodeRequests extends Awaited {
         };
     }
 
-    /** Inserts the frame at the start of the response, the only offset that is known to be between frames. */
+    /** Inserts an invalid frame at the start of the response, which is the only known frame boundary. */
     private Response withInvalidFrame(Request request, Response response) {
         return new Response.Wrapper(request, response) {
             @Override
@@ -111,7 +111,7 @@ final class NodeRequests extends Awaited {
         };
     }
 
-    /** Makes the node reconnect, and sends it an invalid frame. Returns whether that succeeded in time. */
+    /** Forces the node to reconnect and sends it an invalid frame. Returns false on timeout. */
     boolean deliverInvalidFrame(Duration timeout) throws InterruptedException {
         isInvalidFrameDue.set(true);
         boolean isDelivered = cutAndAwait(Kind.READ, timeout) && await(timeout, () -> !isInvalidFrameDue.get());
@@ -119,7 +119,7 @@ final class NodeRequests extends Awaited {
         return isDelivered;
     }
 
-    /** Responds with 500 to the next updates of the peers. */
+    /** Fails the next {@code count} peer updates with status 500. */
     synchronized void failPeerUpdates(int count) {
         failingPeerUpdates = count;
     }
@@ -128,7 +128,7 @@ final class NodeRequests extends Awaited {
         return failingPeerUpdates-- > 0;
     }
 
-    /** Whether the node's reader asked for snapshot data inside the message. */
+    /** Returns true if the node's latest read request specified {@code snapshot-data=inline}. */
     synchronized boolean inlinesSnapshotData() {
         return inlinesSnapshotData;
     }
@@ -156,37 +156,40 @@ final class NodeRequests extends Awaited {
         return open.getOrDefault(kind, Set.of());
     }
 
-    /** How many requests of a kind there were. */
+    /** Returns the total number of requests of the given kind. */
     synchronized int count(Kind kind) {
         return counts.getOrDefault(kind, 0);
     }
 
-    /** Whether the node has made any request. */
+    /** Returns true if the node has made any request. */
     synchronized boolean hasBegun() {
         return counts.values().stream().anyMatch(count -> count > 0);
     }
 
-    /** Whether the node asked for the status before its first message. */
+    /** Returns true if the node requested the status before sending its first message. */
     synchronized boolean isKnownBeforeSending() {
         return isKnownBeforeSending;
     }
 
-    /** When the last request began. */
+    /** Returns the {@link System#nanoTime} at which the latest request started. */
     synchronized long lastNanos() {
         return lastNanos;
     }
 
-    /** Whether a request of a kind is in flight. */
+    /** Returns true if a request of the given kind is in flight. */
     boolean isOpen(Kind kind) {
         return !of(kind).isEmpty();
     }
 
-    /** Whether any request is in flight. */
+    /** Returns true if any request is in flight. */
     boolean isOpen() {
         return open.values().stream().anyMatch(connections -> !connections.isEmpty());
     }
 
-    /** Breaks the open requests of a kind. Returns whether there were any, and the node repeated one in time. */
+    /**
+     * Aborts the in-flight requests of the given kind and waits for the node to retry. Returns false if there were
+     * none, or on timeout.
+     */
     boolean cutAndAwait(Kind kind, Duration timeout) throws InterruptedException {
         if (!isOpen(kind)) {
             return false;
@@ -200,7 +203,7 @@ final class NodeRequests extends Awaited {
         of(kind).forEach(EndPoint::close);
     }
 
-    /** Closes the connections of all requests that are in flight. */
+    /** Closes the connections of all in-flight requests. */
     void cut() {
         for (Kind kind : Kind.values()) {
             cut(kind);

@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The real transport between one simulated peer and the node. Thread-safe. */
+/** Connects one simulated peer to the node over a real transport. Thread-safe. */
 final class PeerTransport implements RaftCallback, AutoCloseable {
     private static final Duration AFTER_REFUSAL = Duration.ofSeconds(1);
 
@@ -33,13 +33,13 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     private volatile boolean isClosed;
     private volatile boolean isNodeRemoved;
 
-    /** What the peer does with the node's messages. */
+    /** Handles the messages that a peer receives from the node. */
     interface Script {
-        /** Takes a message, as {@link RaftCallback#process} does. */
+        /** Processes a message. The contract is the same as for {@link RaftCallback#process}. */
         CompletionStage<Void> take(PeerTransport at, Message message);
     }
 
-    /** @param options those of the node's sidecar */
+    /** @param options the options of the node's sidecar */
     PeerTransport(NodePeer peer, SidecarOptions options, Script script) {
         this.id = peer.id();
         this.node = options.member();
@@ -68,7 +68,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     }
 
     /**
-     * Starts the peer, also after {@link #close}.
+     * Starts the transport, or restarts it after {@link #close}.
      *
      * @throws CannotRunException if the peer's URLs cannot be bound
      */
@@ -91,7 +91,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
         return id;
     }
 
-    /** Sends the node a message, or drops it. */
+    /** Sends a message to the node on a best-effort basis. */
     void send(Message message) {
         transport.send(message);
     }
@@ -101,7 +101,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
         return transport.sendSnapshot(Envelope.of(message), data).toCompletableFuture();
     }
 
-    /** Whether messages to the node use streams, which keep their order. */
+    /** Returns true if all streams to the node are attached, so that messages are delivered in order. */
     boolean isStreaming() {
         return transport.status().peers().stream()
                 .flatMap(each -> each.lanes().entrySet().stream())
@@ -109,7 +109,10 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
                         lane.getKey() == Lane.PIPELINE || lane.getValue().attached());
     }
 
-    /** How many messages to the node may have come out of order, or not at all: they were posted, or their stream broke. */
+    /**
+     * Returns the number of messages to the node that may have been lost or reordered: those that were dropped, are in
+     * doubt, or used the pipeline.
+     */
     long irregularMessages() {
         return transport.status().peers().stream()
                 .flatMap(each -> each.lanes().entrySet().stream())
@@ -121,7 +124,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
                 .sum();
     }
 
-    /** Tells the node's sidecar from now on that the node's member has been removed from the cluster. */
+    /** Treats the node as removed from the cluster, and rejects all further requests from its sidecar. */
     void removeNode() {
         isNodeRemoved = true;
         transport.removePeer(node);

@@ -5,24 +5,24 @@ import dev.rafthttp.cli.verify.SimulatedCluster.Follower;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Checks the rules whose effect shows in what the node's Raft sends. */
+/** Checks for rules that are observable in the node's Raft messages. */
 final class RaftChecks {
     static final String NO_RESPONSE = "It does not respond to its leader.";
     static final String NO_LEADER = "It was not elected, although its peers voted for it.";
     static final String BUSY = "Connections or leaderships were lost repeatedly. Is the machine too busy?";
 
-    /** An election during a check invalidates it. */
+    /** Maximum attempts per check. A check is retried if an election occurs while it runs. */
     static final int ATTEMPTS = 4;
 
     private static final int APPENDS = 300;
 
-    /** After these, the messages that were in flight on the old connection have arrived. */
+    /** Number of heartbeats to wait for, so that messages in flight on the old connection have arrived. */
     private static final int HEARTBEATS = 3;
 
-    /** Causes a loss that the node must report to its Raft. */
+    /** Injects a message loss that the node must report to Raft. */
     @FunctionalInterface
     private interface Loss {
-        /** Returns why the loss could not be caused, if so. */
+        /** Injects the loss. Returns the reason to skip the check, or empty on success. */
         Optional<String> cause(NodeFixture fixture) throws InterruptedException;
     }
 
@@ -75,7 +75,7 @@ final class RaftChecks {
                 : Verdict.failed("It forwarded a proposal from an earlier session to a new leader.");
     }
 
-    /** Returns why the node could not be given a proposal while it has no leader, if so. */
+    /** Delivers a proposal while the node has no leader. Returns the reason to skip the check, or empty on success. */
     private static Optional<String> proposeWithoutLeader(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         if (!cluster.lead(fixture.timeout())) {
@@ -89,7 +89,7 @@ final class RaftChecks {
         if (!cluster.await(fixture.timeout(), () -> fixture.handedOver() > before)) {
             return Optional.of("It read no messages.");
         }
-        // The proposal may still be in the node's socket.
+        // The proposal may still be in the node's socket buffer.
         cluster.observe();
         return Optional.empty();
     }
@@ -123,7 +123,7 @@ final class RaftChecks {
                 return Verdict.skipped(NO_RESPONSE);
             }
             long last = cluster.lastIndex();
-            // A new leader begins with an entry.
+            // A new leader appends an entry at the start of its term.
             if (!cluster.follow(Follower.GOOD, fixture.timeout()) || !isExtended(cluster, last, fixture.timeout())) {
                 return Verdict.skipped(NO_LEADER);
             }
@@ -136,7 +136,7 @@ final class RaftChecks {
         return Verdict.skipped(BUSY);
     }
 
-    /** The node leads. The first peer ignores an entry, and then the loss occurs. */
+    /** Makes the first peer ignore an entry, injects the loss, and checks for a resend. The node must be the leader. */
     private static Verdict afterLoss(NodeFixture fixture, String description, Loss loss) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         Duration timeout = fixture.timeout();
@@ -165,14 +165,14 @@ final class RaftChecks {
                 : Verdict.failed(description + ", and it continued as if the follower had the entry.");
     }
 
-    /** Lets the node append an entry. Returns whether it has sent it to the peers. */
+    /** Proposes an entry to the node. Returns true if the node replicates it in time. */
     private static boolean isProposed(SimulatedCluster cluster, Duration timeout) throws InterruptedException {
         long last = cluster.lastIndex();
         cluster.propose();
         return isExtended(cluster, last, timeout);
     }
 
-    /** Waits until the node has sent an entry after the given one, to the first peer too. */
+    /** Waits until the node has sent an entry beyond index {@code last} to the first peer. */
     private static boolean isExtended(SimulatedCluster cluster, long last, Duration timeout)
             throws InterruptedException {
         return cluster.await(

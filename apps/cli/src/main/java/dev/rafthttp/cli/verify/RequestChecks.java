@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks the rules whose effect shows in the node's requests to its sidecar. */
+/** Checks for rules that are observable in the node's API requests. */
 final class RequestChecks {
-    /** Longer than the pause before a client connects again, and than a leader is without a heartbeat. */
+    /** Must exceed both the client's reconnect backoff and the leader's heartbeat interval. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
 
-    /** Enough that a leader sends heartbeats before the sidecar has its peers. */
+    /** Enough failures that the leader sends heartbeats before the peer update succeeds. */
     private static final int FAILED_PEER_UPDATES = 3;
 
     private RequestChecks() {}
@@ -95,7 +95,7 @@ final class RequestChecks {
         if (!cluster.lead(fixture.timeout())) {
             return Verdict.skipped(RaftChecks.NO_RESPONSE);
         }
-        // As the leader, it sends messages while the sidecar has no peers.
+        // Make the node the leader, so that it has messages to send while the sidecar has no peers.
         if (!cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout())) {
             return Verdict.skipped(RaftChecks.NO_LEADER);
         }
@@ -118,7 +118,7 @@ final class RequestChecks {
 
     static Verdict removal(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
-        // As the leader it sends heartbeats all the time, so that its silence means something.
+        // A leader sends heartbeats continuously, so silence shows that it has stopped.
         boolean isLeading =
                 cluster.lead(fixture.timeout()) && cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout());
         long start = System.nanoTime();
@@ -126,7 +126,7 @@ final class RequestChecks {
             return Verdict.skipped("It sent nothing before its member was removed.");
         }
         cluster.first().removeNode();
-        // A node that only falls silent may do so at any time.
+        // Waits for the node to disconnect. A node that stays connected passes if it is silent at the timeout.
         boolean isGone =
                 cluster.await(fixture.timeout(), () -> !fixture.requests().isOpen() && isSilent(fixture));
         return isGone || isSilent(fixture)

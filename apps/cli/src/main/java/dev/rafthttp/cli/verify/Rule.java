@@ -3,7 +3,10 @@ package dev.rafthttp.cli.verify;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The rules of the client contract that can be observed from outside. Checked in this order: the last one stops the node. */
+/**
+ * The externally observable rules of the client contract. They are checked in declaration order; {@link #REMOVAL} must
+ * be last because it stops the node.
+ */
 enum Rule {
     IDENTITY(
             "The node checks the sidecar's identity before it sends a message.",
@@ -48,7 +51,7 @@ enum Rule {
     private final String text;
     private final String awaited;
 
-    @SuppressWarnings("ImmutableEnumChecker") // A method that has no state.
+    @SuppressWarnings("ImmutableEnumChecker") // Always a stateless method reference.
     private final Check check;
 
     @FunctionalInterface
@@ -71,17 +74,17 @@ enum Rule {
         return Optional.empty();
     }
 
-    /** The rule as a sentence. */
+    /** Returns a one-sentence description of the rule. */
     String text() {
         return text;
     }
 
-    /** What the check waits for. "It" is the node. */
+    /** Returns the progress text to print while the check runs. */
     String awaited() {
         return awaited;
     }
 
-    /** The section of the documentation that explains the rule. */
+    /** Returns a link to the rule's documentation. */
     String page() {
         return PAGE + "#" + this;
     }

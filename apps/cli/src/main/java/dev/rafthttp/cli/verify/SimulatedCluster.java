@@ -22,17 +22,19 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Directs the node's simulated peers, and records what the node sends them. Either the first peer leads, or all follow
- * the node, or all are silent. The first peer can also be a faulty follower. Thread-safe, guarded by its own lock.
+ * Controls the simulated peers and records the messages that the node sends them. At any time, either the first peer is
+ * the leader, all peers follow the node, or all peers are silent. The first peer can also act as a faulty follower.
+ *
+ * <p>Thread-safe. All mutable state is guarded by {@code this}.
  */
 final class SimulatedCluster extends Awaited implements PeerTransport.Script, AutoCloseable {
-    /** Well below every election timeout. */
+    /** Well below any reasonable election timeout. */
     private static final long HEARTBEAT_MILLIS = 100;
 
-    /** How long the response to an append may take before the append is sent again. */
+    /** Time to wait for an append response before resending. */
     private static final Duration RESEND = Duration.ofSeconds(1);
 
-    /** Several heartbeat intervals of any node. */
+    /** Long enough to span several of the node's heartbeat intervals. */
     private static final Duration OBSERVATION = Duration.ofSeconds(1);
 
     private final long node;
@@ -48,10 +50,10 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     private Role role = Role.SILENT;
     private Follower follower = Follower.GOOD;
 
-    /** The highest term that was seen or used. */
+    /** The highest term seen so far. */
     private long term;
 
-    /** Whether the node did not follow the last leader. The next one does not wait for it as long. */
+    /** True if the node ignored the previous leader. The next {@link #lead} then uses a shorter timeout. */
     private boolean isUnresponsive;
 
     private boolean hasCampaigned;
@@ -69,16 +71,16 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         FOLLOWING
     }
 
-    /** How the first peer follows. The others are good followers. */
+    /** The first peer's behavior as a follower. The other peers always behave correctly. */
     enum Follower {
         GOOD,
-        /** Has no log, and accepts neither entries nor a snapshot. */
+        /** Has an empty log and accepts neither entries nor snapshots. */
         EMPTY,
         HEARTBEATS_ONLY,
         SILENT
     }
 
-    /** @param options those of the node's sidecar, with two peers or more */
+    /** @param options the options of the node's sidecar, which must have at least two peers */
     SimulatedCluster(SidecarOptions options) {
         node = options.member().value();
         options.cluster()
@@ -101,30 +103,30 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         return firstTransport;
     }
 
-    /** Lets the first peer lead a new term. Returns whether the node follows it in time. */
+    /** Makes the first peer the leader of a new term. Returns true if the node follows it in time. */
     synchronized boolean lead(Duration timeout) throws InterruptedException {
         Duration limit = isUnresponsive ? RESEND : timeout;
         long deadline = System.nanoTime() + limit.toNanos();
         releaseSnapshots();
         startTerm(term + 1);
-        // Repeated if the node starts an election meanwhile.
+        // Retry if the node starts an election in the meantime.
         do {
-            // With one more entry, the node's log ends where the leader's does.
+            // Append one entry so that the node's log matches the leader's.
             isUnresponsive = !(await(limit, () -> first.responses() > 0) && append(1, 1, 1, limit));
         } while (isUnresponsive && System.nanoTime() - deadline < 0);
         if (!isUnresponsive) {
-            // For up to a second after the node attaches, messages travel as posts, in any order.
+            // For up to a second after the node attaches, messages use the pipeline and may be reordered.
             await(limit, () -> peers.keySet().stream().allMatch(PeerTransport::isStreaming));
         }
         return !isUnresponsive;
     }
 
-    /** Records the node's messages for a while, for a check that something does not happen. */
+    /** Waits for a fixed period while recording messages. Used to check that something does not happen. */
     void observe() throws InterruptedException {
         await(OBSERVATION, () -> false);
     }
 
-    /** Sends the leader's snapshot of the first entry, which the node has committed. */
+    /** Sends a snapshot at index 1, which the node has already committed. */
     synchronized CompletableFuture<Void> sendObsoleteSnapshot(SnapshotSource data) {
         SnapshotMetadata.Builder metadata =
                 SnapshotMetadata.newBuilder().setIndex(1).setTerm(1);
@@ -142,17 +144,17 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         return firstTransport.sendSnapshot(snapshot, data);
     }
 
-    /** How many MsgAppResp the node has sent. */
+    /** Returns the number of MsgAppResp messages received from the node. */
     synchronized int appendResponses() {
         return appendResponses;
     }
 
-    /** How many proposals the node has forwarded. */
+    /** Returns the number of proposals forwarded by the node. */
     synchronized int proposals() {
         return proposals;
     }
 
-    /** Ends the transfers of the snapshots that the peers have received so far, which they otherwise keep pending. */
+    /** Completes all pending snapshot transfers. Peers hold received snapshots until this method is called. */
     synchronized void releaseSnapshots() {
         pendingSnapshots.forEach(each -> each.complete(null));
         pendingSnapshots.clear();
@@ -166,7 +168,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         heartbeat();
     }
 
-    /** Gives all peers the most recent of their logs, which the node is known to have. */
+    /** Advances every peer to the most recent peer log, which the node is known to have. */
     private void shareLog() {
         for (SimulatedPeer source : peers.values()) {
             peers.values().forEach(each -> each.catchUp(source.lastIndex(), source.lastTerm()));
@@ -180,10 +182,10 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     }
 
     /**
-     * Appends entries as the leader, a window at a time. What is lost or rejected is sent again.
+     * Appends entries as the leader, one window at a time, and resends lost or rejected entries.
      *
-     * @param timeout how long the node may make no progress
-     * @return whether the node has accepted all entries, in one term
+     * @param timeout the maximum time without progress
+     * @return true if the node accepted all entries without a term change
      */
     synchronized boolean append(long entries, int perMessage, long window, Duration timeout)
             throws InterruptedException {
@@ -205,17 +207,17 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
                 return false;
             }
         }
-        // Tells the node that everything is committed.
+        // Send the final commit index to the node.
         heartbeat();
         return true;
     }
 
-    /** How many appends of this term the node has rejected. */
+    /** Returns the number of appends that the node rejected in the current term. */
     int rejections() {
         return first.rejections();
     }
 
-    /** Makes the node the leader. Returns whether it leads in time. */
+    /** Transfers leadership to the node. Returns true if it becomes leader in time. */
     synchronized boolean follow(Follower how, Duration timeout) throws InterruptedException {
         shareLog();
         role = Role.FOLLOWING;
@@ -225,20 +227,20 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         return await(timeout, () -> isNodeLeading);
     }
 
-    /** Changes how the first peer follows, and forgets what it has received. */
+    /** Sets the first peer's follower behavior and clears its recorded messages. */
     synchronized void become(Follower how) {
         follower = how;
         toFirst.clear();
     }
 
-    /** Silences all peers. Returns whether the node starts an election in time. */
+    /** Silences all peers. Returns true if the node starts an election in time. */
     synchronized boolean fallSilent(Duration timeout) throws InterruptedException {
         role = Role.SILENT;
         hasCampaigned = false;
         return await(timeout, () -> hasCampaigned);
     }
 
-    /** Forwards a proposal of an empty entry to the node, from a peer that never leads. */
+    /** Forwards an empty proposal to the node from the second peer, which is never the leader. */
     void propose() {
         PeerTransport second = List.copyOf(peers.keySet()).get(1);
         second.send(Message.newBuilder()
@@ -253,29 +255,29 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         return term;
     }
 
-    /** The index of the last entry that any peer has. */
+    /** Returns the highest last index among the peers. */
     long lastIndex() {
         return peers.values().stream().mapToLong(SimulatedPeer::lastIndex).max().orElseThrow();
     }
 
-    /** The highest commit index that the node has sent as the leader. */
+    /** Returns the highest commit index that the node has sent as leader. */
     synchronized long committed() {
         return committed;
     }
 
-    /** How many heartbeats the first peer has received since {@link #become}. */
+    /** Returns the number of heartbeats that the first peer has received since {@link #become}. */
     synchronized int heartbeats() {
         return toFirst.size() - toFirst().size();
     }
 
-    /** The MsgApp and MsgSnap that the first peer has received since {@link #become}. */
+    /** Returns the MsgApp and MsgSnap messages that the first peer has received since {@link #become}. */
     synchronized List<Message> toFirst() {
         return toFirst.stream()
                 .filter(message -> message.getType() != MessageType.MsgHeartbeat)
                 .toList();
     }
 
-    /** When the node's last message arrived. */
+    /** Returns the {@link System#nanoTime} at which the node's latest message arrived. */
     synchronized long lastNanos() {
         return lastNanos;
     }
@@ -284,7 +286,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     public synchronized CompletionStage<Void> take(PeerTransport at, Message message) {
         lastNanos = System.nanoTime();
         notifyAll();
-        // The term of a MsgPreVote is the one that would follow.
+        // A MsgPreVote carries the sender's term plus one.
         long nodeTerm = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
         switch (message.getType()) {
             case MsgPreVote, MsgVote -> onCampaign(at, message, nodeTerm);
@@ -303,7 +305,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
                 }
             }
             default -> {
-                // Other requests that a node forwards to its leader.
+                // Ignore other forwarded requests.
             }
         }
         return RaftCallback.ACCEPTED;
@@ -312,7 +314,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     private void onCampaign(PeerTransport at, Message message, long nodeTerm) {
         hasCampaigned = true;
         if (role == Role.LEADING && message.getType() == MessageType.MsgPreVote) {
-            // The node has missed the last heartbeats, and will get the next one.
+            // The node missed some heartbeats. The next one will restore its leader.
             return;
         }
         peer(at).catchUp(message.getIndex(), message.getLogTerm());

@@ -10,10 +10,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** Checks the rules for receiving and sending snapshots. */
 final class SnapshotChecks {
-    /** More than a client would allow for a queue. */
+    /** Larger than a client's typical queue limit. */
     private static final int LARGE_MIB = 80;
 
-    /** The node's timeout does not apply: most of this time is spent in the sidecar, on checksums and the disk. */
+    /**
+     * Used instead of the node's timeout, because the transfer is dominated by checksums and disk I/O in the sidecar.
+     */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(2);
 
     private static final int ENTRIES_PER_MESSAGE = 100;
@@ -21,12 +23,15 @@ final class SnapshotChecks {
 
     private SnapshotChecks() {}
 
-    /** The format of the node's state is unknown, so the snapshot is obsolete: Raft responds without restoring it. */
+    /**
+     * Sends a large snapshot. The node's snapshot format is unknown, so this uses an obsolete snapshot, which Raft
+     * acknowledges without restoring it.
+     */
     static Verdict large(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         NodeRequests requests = fixture.requests();
         Duration timeout = fixture.timeout();
-        // The second term commits the first one's entry.
+        // Lead two terms, so that the entry from the first term is committed.
         for (int term = 0; term < 2; term++) {
             if (!cluster.lead(timeout)) {
                 return Verdict.skipped(RaftChecks.NO_RESPONSE);
@@ -70,7 +75,7 @@ final class SnapshotChecks {
             }
             long term = cluster.term();
             Verdict verdict = whilePending(fixture);
-            // A new leader starts over with each follower.
+            // An election resets the follower progress, which invalidates the result.
             if (cluster.term() == term) {
                 return verdict;
             }
@@ -78,7 +83,7 @@ final class SnapshotChecks {
         return Verdict.skipped(RaftChecks.BUSY);
     }
 
-    /** The node leads, and the first peer has not acknowledged its snapshot. */
+    /** Checks snapshot reporting. The node must be the leader, with a snapshot to the first peer pending. */
     private static Verdict whilePending(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         long index =
@@ -97,7 +102,7 @@ final class SnapshotChecks {
         }
         cluster.become(Follower.EMPTY);
         fixture.restart();
-        // While the first snapshot is pending, another upload of the same data would wait for it, unseen.
+        // Release the first snapshot, or a retry with the same data would block behind it and go unnoticed.
         cluster.releaseSnapshots();
         return cluster.await(fixture.timeout(), () -> !cluster.toFirst().isEmpty())
                 ? Verdict.passed("It waited for the result of a snapshot, and continued when a restart lost another.")

@@ -3,9 +3,9 @@ package dev.rafthttp.cli.verify;
 import java.util.Locale;
 
 /**
- * What a check has found.
+ * The result of a check.
  *
- * @param seen what the node did, or why that could not be seen
+ * @param seen the observed behavior, or the reason that the check was skipped
  */
 record Verdict(Kind kind, String seen) {
     enum Kind {

@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code rafthttp verify-node}: is the sidecar of a node, and says which rules the node breaks. */
+/** {@code rafthttp verify-node}: acts as a node's sidecar and checks the node against the client contract. */
 @Command(
         name = "verify-node",
         description = "Run conformance checks against a node. Takes the options of the node's sidecar, which it"
@@ -47,7 +47,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     static final String ENTRIES = "--entries";
     private static final int MOST_ENTRIES = 1_000_000;
 
-    /** A person may have to find the command that starts the node. */
+    /** Generous, because the user may start the node by hand. */
     private static final Duration UNTIL_THE_NODE_COMES = Duration.ofMinutes(5);
 
     private static final int LEAST_PEERS = 2;
@@ -83,9 +83,9 @@ public final class VerifyNodeCommand implements Callable<Integer> {
     private List<String> rules = List.of();
 
     /**
-     * @param out gets the verdicts
-     * @param err gets what the command is waiting for
-     * @param stop ends the command when it reaches 0
+     * @param out receives the results
+     * @param err receives progress messages
+     * @param stop counted down to stop the command
      */
     public VerifyNodeCommand(PrintStream out, PrintStream err, CountDownLatch stop) {
         this.out = out;
@@ -115,7 +115,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
                     "a member in --initial-cluster or --peer",
                     "three members or more, of which this command simulates all but the node's");
         }
-        // This sidecar fails on purpose, so its log would only confuse.
+        // The checks cause sidecar failures on purpose, so its warnings would be misleading.
         log.applyIfVerbose();
         Thread stopper = interruptAtStop(Thread.currentThread());
         try (NodeFixture fixture = new NodeFixture(options, timeout, entries)) {
@@ -135,7 +135,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
                         stop.await();
                         command.interrupt();
                     } catch (InterruptedException e) {
-                        // The command has ended before.
+                        // The command has already finished.
                         Thread.currentThread().interrupt();
                     }
                 },

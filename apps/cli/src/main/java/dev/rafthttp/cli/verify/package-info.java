@@ -1,4 +1,4 @@
-/** {@code rafthttp verify-node}: tries whether a node keeps the rules for a node behind a sidecar. */
+/** {@code rafthttp verify-node}: checks a node against the sidecar client contract. */
 @NullMarked
 package dev.rafthttp.cli.verify;
 

@@ -9,11 +9,11 @@ import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any file to what reads traces. */
+/** Fuzzes the trace parser. */
 public class TraceReaderFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 200_000;
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, TraceReaderFuzzTest::check);
     }

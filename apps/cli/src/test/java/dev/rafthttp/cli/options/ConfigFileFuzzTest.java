@@ -11,11 +11,11 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any content to what reads the file of {@code --config-file}. */
+/** Fuzzes the {@code --config-file} parser. */
 public class ConfigFileFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 2_000;
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, ConfigFileFuzzTest::check);
     }
@@ -27,7 +27,7 @@ public class ConfigFileFuzzTest {
     }
 
     private static void check(byte[] input) {
-        // As Files.newBufferedReader does, this rejects what is not UTF-8.
+        // Reject malformed UTF-8, as Files.newBufferedReader does.
         InputStreamReader reader =
                 new InputStreamReader(new ByteArrayInputStream(input), StandardCharsets.UTF_8.newDecoder());
         try {

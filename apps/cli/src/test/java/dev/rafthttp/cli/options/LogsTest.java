@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Log lines as text and as JSON, also with text from unauthenticated clients. */
+/** Tests the text and JSON log formats, including the escaping of untrusted input. */
 class LogsTest {
     private static final String STRANGE = "said \"a\r\nb\u001b[31mc\u009b31m\u2028d\u202ee\u200ff\"";
 

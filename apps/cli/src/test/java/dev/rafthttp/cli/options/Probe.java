@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** A command that parses a command line into a mixin, and evaluates it instead of running anything. */
+/** A test command that parses its arguments into a mixin and captures the resulting value. */
 public abstract class Probe<T> implements Callable<Integer> {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
     private @Nullable T result;
@@ -24,13 +24,13 @@ public abstract class Probe<T> implements Callable<Integer> {
         return 0;
     }
 
-    /** The result for valid options, separated by spaces. */
+    /** Parses space-separated options, asserts that they are valid, and returns the result. */
     public final T parse(String options) {
         assertThat(run(options)).as(err.toString(StandardCharsets.UTF_8)).isZero();
         return Objects.requireNonNull(result);
     }
 
-    /** The error for invalid options, without the command's name. */
+    /** Asserts that the options are invalid, and returns the error message without the command prefix. */
     public final String error(String options) {
         assertThat(run(options)).as(err.toString(StandardCharsets.UTF_8)).isEqualTo(2);
         return err.toString(StandardCharsets.UTF_8).strip().substring("rafthttp probe: ".length());

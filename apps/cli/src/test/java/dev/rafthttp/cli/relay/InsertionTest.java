@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The text of the plan. InsertionIT in tests/interop follows the plans with real etcd. */
+/** Tests the generated plan text. InsertionIT in tests/interop runs the plans against real etcd. */
 class InsertionTest {
-    /** Members as {@code NAME=URL}, with spaces between them. */
+    /** Returns the plan for a space-separated list of {@code NAME=URL} members. */
     private static List<String> plan(String members, int offset) {
         List<String> json = new ArrayList<>();
         for (String member : members.split(" ", -1)) {

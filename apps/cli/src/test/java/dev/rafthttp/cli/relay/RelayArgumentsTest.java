@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** What a relay's options turn into, and the errors for invalid ones. */
+/** Tests parsing and validation of the relay options. */
 class RelayArgumentsTest {
     @TempDir
     private Path directory;
@@ -40,7 +40,7 @@ class RelayArgumentsTest {
         }
     }
 
-    /** Replaces the words that stand for common options. */
+    /** Expands the placeholders for common options. */
     private String expand(String text) {
         String all = text.replace("$ALONE", "$LAB --target-port-offset=10000")
                 .replace("$BESIDE", "$LOCAL --uplinks=a=http://10.0.0.1:2480,c=http://10.0.0.3:2480")

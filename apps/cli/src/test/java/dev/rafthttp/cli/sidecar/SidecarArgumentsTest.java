@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** What a sidecar's options turn into, and the errors for invalid ones. */
+/** Tests parsing and validation of the sidecar options. */
 class SidecarArgumentsTest {
     private static final String LAB = "--name=a --initial-cluster-token=lab"
             + " --initial-cluster=a=http://127.0.0.1:11380,b=http://127.0.0.1:11381,c=http://127.0.0.1:11382 ";
@@ -52,7 +52,7 @@ class SidecarArgumentsTest {
         files = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
     }
 
-    /** Replaces the words that stand for common options. */
+    /** Expands the placeholders for common options. */
     private String expand(String text) {
         return text.replace("$LAB_TLS", LAB_TLS)
                 .replace("$LAB", LAB)

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import org.junit.jupiter.api.Test;
 
-/** The text for the status of a relay. {@code TapCommandTest} asks a real sidecar, and the relay's page a real relay. */
+/** Tests formatting of a relay's status. {@code TapCommandTest} covers a real sidecar. */
 class StatusReportTest {
     private static StatusReport report(String problems, String raft) {
         return new StatusReport(

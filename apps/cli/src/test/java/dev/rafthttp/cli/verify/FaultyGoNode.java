@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * The store of examples/go-raft, built with errors in its client. The environment variable {@code FAULT} chooses one by
- * the rule that it breaks.
+ * Builds examples/go-raft with bugs injected into its client. At run time, the {@code FAULT} environment variable
+ * selects the rule to violate.
  */
 final class FaultyGoNode {
     private static final String MODULE = "examples/go-raft";
@@ -27,7 +27,7 @@ final class FaultyGoNode {
             func breaks(rule string) bool { return os.Getenv("FAULT") == rule }
             """;
 
-    /** By file: lines of the client, and what is there instead. */
+    /** Source replacements to apply, by file. */
     private static final Map<Path, Map<String, String>> CHANGES = Map.of(
             CLIENT.resolve("session.go"),
             Map.of(
@@ -70,13 +70,13 @@ final class FaultyGoNode {
                     "s.codec.Unmarshal(message)\nif breaks(\"invalid\") && err != nil { s.end(err) }\n"),
             CLIENT.resolve("client.go"),
             Map.of("case !connected.IsZero():\n", "case !connected.IsZero():\nif breaks(\"reconnect\") { return }\n"),
-            // So that the node is still the leader after a restart of its sidecar on a busy machine.
+            // Raise the election timeout so that the node stays leader across a sidecar restart on a busy machine.
             STORE,
             Map.of("ElectionTick: 10,", "ElectionTick: 30,"));
 
     private FaultyGoNode() {}
 
-    /** Builds the program in a folder. */
+    /** Builds the executable in the given directory and returns its path. */
     static Path build(Path folder) throws IOException, InterruptedException {
         JsonObject replace = new JsonObject();
         replace.addProperty(

@@ -29,17 +29,17 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
-/** Each rule tells the one node that breaks it from all others. */
+/** Verifies that each check fails only for the node that violates its rule. */
 @Tag("nodes")
 class RuleIT {
     private static final Duration PATIENCE = Duration.ofSeconds(15);
     private static final Duration UNTIL_THE_NODE_COMES = Duration.ofMinutes(3);
     private static final int ENTRIES = 1_200;
 
-    /** The checks mostly wait, so several fit on two cores. */
+    /** The checks are mostly idle, so several can run on two cores. */
     private static final int CONCURRENT_NODES = 7;
 
-    /** With the logs of the nodes, which are kept if the test fails. */
+    /** Contains the node logs, which are kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -88,7 +88,7 @@ class RuleIT {
             try (node) {
                 assertThat(fixture.cluster().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
                 for (Rule rule : Rule.values()) {
-                    // Large transfers would starve the other nodes. GoRaftIT shows that a correct node passes.
+                    // Skip large transfers, which would starve the other nodes. GoRaftIT covers the passing case.
                     if (rule != Rule.LARGE || broken == Rule.LARGE) {
                         verdicts.put(rule, rule.tryOn(fixture));
                     }
