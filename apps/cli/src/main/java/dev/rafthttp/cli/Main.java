@@ -27,25 +27,25 @@ public final class Main {
      * DNS cache TTL. The JVM defaults (30 s, or 10 s for failed lookups) delay reconnecting to a peer that has moved or
      * restarted.
      */
-    private static final String KEEP_ADDRESSES_SECONDS = "1";
+    private static final String DNS_CACHE_TTL_SECONDS = "1";
 
     /** Exit status after an {@link Error} such as {@link OutOfMemoryError}. */
-    private static final int IN_DOUBT = 3;
+    private static final int EXIT_FATAL = 3;
 
     /**
      * Default system properties. Each one reduces memory use and cuts startup CPU time by about 10%. Without them,
      * Jetty starts JMX to compute cache line padding and enumerates the JDK's 1,000 locales.
      */
-    private static final Map<String, String> PROPERTIES =
+    private static final Map<String, String> DEFAULT_PROPERTIES =
             Map.of("org.eclipse.jetty.util.referencesPerCacheLine", "16", "java.locale.providers", "SPI");
 
     private Main() {}
 
     public static void main(String[] args) {
-        PROPERTIES.forEach(System.getProperties()::putIfAbsent);
-        Security.setProperty("networkaddress.cache.ttl", KEEP_ADDRESSES_SECONDS);
-        Security.setProperty("networkaddress.cache.negative.ttl", KEEP_ADDRESSES_SECONDS);
-        Thread.setDefaultUncaughtExceptionHandler(Main::uncaught);
+        DEFAULT_PROPERTIES.forEach(System.getProperties()::putIfAbsent);
+        Security.setProperty("networkaddress.cache.ttl", DNS_CACHE_TTL_SECONDS);
+        Security.setProperty("networkaddress.cache.negative.ttl", DNS_CACHE_TTL_SECONDS);
+        Thread.setDefaultUncaughtExceptionHandler(Main::onUncaughtException);
         CountDownLatch stop = new CountDownLatch(1);
         CompletableFuture<Integer> status = new CompletableFuture<>();
         Shutdown.onSignal(stop::countDown, status);
@@ -62,15 +62,15 @@ public final class Main {
      * Logs an uncaught exception. An {@link Error} leaves the process in an unknown state, so it also halts the JVM to
      * let a supervisor restart it.
      */
-    private static void uncaught(Thread thread, Throwable failure) {
+    private static void onUncaughtException(Thread thread, Throwable failure) {
         try {
-            LoggerFactory.getLogger(Main.class).error("thread {} failed", thread.getName(), failure);
+            LoggerFactory.getLogger(Main.class).error("uncaught exception in thread {}", thread.getName(), failure);
             if (failure instanceof Error) {
                 Logs.close();
             }
         } finally {
             if (failure instanceof Error) {
-                Runtime.getRuntime().halt(IN_DOUBT);
+                Runtime.getRuntime().halt(EXIT_FATAL);
             }
         }
     }

@@ -13,8 +13,7 @@ import picocli.CommandLine.Option;
 /** {@code rafthttp member-id}: prints the member ID and the cluster ID, one per line. */
 @Command(
         name = "member-id",
-        description = "Print the member and cluster IDs that etcd derives from peer URLs. A member that joined later"
-                + " has another ID, which 'etcdctl member list' shows.",
+        description = "Print the member and cluster IDs that etcd derives from peer URLs. For members added after" + " bootstrap, use 'etcdctl member list' instead.",
         exitCodeList = {"0:Success", Commands.EXIT_2})
 @Examples("""
         rafthttp member-id --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390
@@ -28,7 +27,7 @@ final class MemberIdCommand implements Callable<Integer> {
     @Option(
             names = "--decimal",
             fallbackValue = "true",
-            description = "Print decimal IDs, as in JSON messages, instead of hexadecimal ones.")
+            description = "Print IDs in decimal, as used in JSON messages, instead of hexadecimal.")
     private boolean decimal;
 
     MemberIdCommand(PrintStream out) {
@@ -42,7 +41,7 @@ final class MemberIdCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void print(String what, long id) {
-        out.println(what + " " + (decimal ? Long.toUnsignedString(id) : Long.toHexString(id)));
+    private void print(String label, long id) {
+        out.println(label + " " + (decimal ? Long.toUnsignedString(id) : Long.toHexString(id)));
     }
 }

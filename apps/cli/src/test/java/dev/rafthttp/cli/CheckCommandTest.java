@@ -23,7 +23,7 @@ class CheckCommandTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private int run(String... args) {
         return Main.run(
@@ -35,46 +35,46 @@ class CheckCommandTest {
     }
 
     private String trace(String name, long leader) throws IOException {
-        return Files.writeString(folder.resolve(name), LINE.formatted("MsgHeartbeat", leader))
+        return Files.writeString(directory.resolve(name), LINE.formatted("MsgHeartbeat", leader))
                 .toString();
     }
 
     @Test
-    void shouldFindNothingWhenRaftHeld() throws IOException {
+    void shouldReportNoViolationsWhenTraceIsSafe() throws IOException {
         assertThat(run("check", trace("one", 1), trace("two", 1))).isZero();
-        assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("0 violations of Raft's safety in 2 messages\n");
+        assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("messages checked: 2, safety violations: 0\n");
     }
 
     @Test
-    void shouldEndWithStatusThreeWhenTwoFilesTogetherShowAViolation() throws IOException {
+    void shouldDetectViolationAcrossFiles() throws IOException {
         assertThat(run("check", trace("one", 1), trace("two", 2))).isEqualTo(3);
         assertThat(out.toString(StandardCharsets.UTF_8))
                 .startsWith("election-safety: term 5 has two leaders, 1 and 2 [MsgHeartbeat of term 5 from 1 to 3")
-                .endsWith("1 violations of Raft's safety in 2 messages\n");
+                .endsWith("messages checked: 2, safety violations: 1\n");
     }
 
     @Test
-    void shouldFailWhenThereIsNoFile() {
+    void shouldFailWhenFileIsMissing() {
         assertThat(run("check")).isEqualTo(2);
-        assertThat(run("check", folder.resolve("none").toString())).isEqualTo(1);
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("FILE", "check: cannot read " + folder);
+        assertThat(run("check", directory.resolve("none").toString())).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("FILE", "check: cannot read " + directory);
     }
 
     @Test
     void shouldReportGapsWhenTapMissedMessagesOrWasKilled() throws IOException {
         String line = LINE.formatted("MsgHeartbeat", 1);
-        Path trace = Files.writeString(folder.resolve("gaps"), line + "{\"missed\":7}\n" + line.substring(0, 40));
+        Path trace = Files.writeString(directory.resolve("gaps"), line + "{\"missed\":7}\n" + line.substring(0, 40));
 
         assertThat(run("check", trace.toString())).isZero();
 
-        assertThat(out.toString(StandardCharsets.UTF_8)).endsWith(" in 1 messages\n");
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 2: tap missed 7", "line 3 is incomplete");
+        assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("messages checked: 1,");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 2: tap missed 7", "line 3 is truncated");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"12:00:00  a → b  MsgApp", "{}", "{\"time\":\n{}", "{\"missed\":{}}"})
-    void shouldNameTheLineWhenItIsInvalid(String invalid) throws IOException {
-        Path trace = Files.writeString(folder.resolve("invalid"), LINE.formatted("MsgHeartbeat", 1) + invalid);
+    void shouldReportLineNumberWhenRecordIsInvalid(String invalid) throws IOException {
+        Path trace = Files.writeString(directory.resolve("invalid"), LINE.formatted("MsgHeartbeat", 1) + invalid);
 
         assertThat(run("check", trace.toString())).isEqualTo(1);
         assertThat(err.toString(StandardCharsets.UTF_8)).contains(trace + ": line 2");
@@ -86,14 +86,14 @@ class CheckCommandTest {
     }
 
     @Test
-    void shouldTellGroupsApartWhenATraceHasSeveral() throws IOException {
+    void shouldCheckGroupsIndependently() throws IOException {
         String trace = Files.writeString(
-                        folder.resolve("groups"), inGroup(7, 1) + inGroup(7, 1) + inGroup(8, 2) + inGroup(8, 1))
+                        directory.resolve("groups"), inGroup(7, 1) + inGroup(7, 1) + inGroup(8, 2) + inGroup(8, 1))
                 .toString();
 
         assertThat(run("check", trace)).isEqualTo(3);
 
         assertThat(out.toString(StandardCharsets.UTF_8).replaceAll(" +", " "))
-                .contains("in group 8, term 5 has two leaders, 2 and 1", "1 violations");
+                .contains("in group 8, term 5 has two leaders, 2 and 1", "safety violations: 1");
     }
 }

@@ -39,10 +39,10 @@ class DecodeTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void shouldPrintALineAMessageWhenTheCaptureIsEtcds() {
+    void shouldPrintOneLinePerMessage() {
         int status =
                 run("decode", "--stream=msgappv2", "--local=" + READER, "--remote=" + WRITER, golden("seed-sequence"));
 
@@ -57,7 +57,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldTellWhereEachFrameBeginsWhenBytesAreAddedUp() throws IOException {
+    void shouldPrintContiguousFrameOffsets() throws IOException {
         run("decode", "--stream=msgappv2", "--json", golden("random"));
 
         long offset = 0;
@@ -71,7 +71,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldLeaveOutWhoItIsBetweenWhenThatIsNotGiven() {
+    void shouldOmitMemberIdsWhenNotSpecified() {
         run("decode", "--stream=msgappv2", golden("seed-sequence"));
 
         assertThat(outLines().get(0)).contains(WRITER + " → " + READER);
@@ -80,7 +80,7 @@ class DecodeTest {
 
     @ParameterizedTest
     @CsvSource({"msgappv2, msgappv2-link-heartbeats", "message, message-link-heartbeats"})
-    void shouldPrintLinkHeartbeatsWhenThereAreSome(String stream, String capture) {
+    void shouldPrintLinkHeartbeats(String stream, String capture) {
         int status = run(
                 "decode", "--stream", stream, GOLDEN.resolve(capture + ".bin").toString());
 
@@ -89,7 +89,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldPrintEveryTypeWhenTheCaptureHasThemAll() {
+    void shouldPrintAllMessageTypes() {
         run(
                 "decode",
                 "--stream=message",
@@ -99,7 +99,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldTellTheSnapshotDataSizeWhenTheCaptureIsASnapshot() {
+    void shouldPrintSnapshotDataSize() {
         int status = run(
                 "decode",
                 "--stream=snapshot",
@@ -113,7 +113,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldSayThatItIsNoSnapshotWhenItBeginsWithAnotherMessage() {
+    void shouldFailWhenSnapshotDoesNotStartWithMsgSnap() {
         int status = run(
                 "decode",
                 "--stream=snapshot",
@@ -124,41 +124,41 @@ class DecodeTest {
     }
 
     @Test
-    void shouldPrintWhatIsWholeAndSayWhereItEndedWhenTheCaptureIsCut() throws IOException {
-        byte[] whole = Files.readAllBytes(Path.of(golden("seed-sequence")));
-        Path cut = Files.write(folder.resolve("cut"), Arrays.copyOf(whole, whole.length - 1));
+    void shouldPrintCompleteFramesWhenCaptureIsTruncated() throws IOException {
+        byte[] complete = Files.readAllBytes(Path.of(golden("seed-sequence")));
+        Path truncated = Files.write(directory.resolve("cut"), Arrays.copyOf(complete, complete.length - 1));
 
-        int status = run("decode", "--stream=msgappv2", cut.toString());
+        int status = run("decode", "--stream=msgappv2", truncated.toString());
 
         assertThat(status).isEqualTo(1);
         assertThat(outLines()).hasSize(5);
         assertThat(errLines())
                 .singleElement()
                 .asString()
-                .matches("rafthttp decode: .*cut: corrupt frame at offset 406: the capture ends within the frame that"
+                .matches("rafthttp decode: cannot decode .*cut: corrupt frame at offset 406: the capture ends within the frame that"
                         + " begins at offset \\d+");
     }
 
     @Test
-    void shouldSayWhichByteIsCorruptWhenOneIs() throws IOException {
+    void shouldReportOffsetWhenFrameIsCorrupt() throws IOException {
         byte[] bytes = Files.readAllBytes(Path.of(golden("seed-sequence")));
         bytes[0] = 7;
-        Path damaged = Files.write(folder.resolve("damaged"), bytes);
+        Path damaged = Files.write(directory.resolve("damaged"), bytes);
 
         int status = run("decode", "--stream=msgappv2", damaged.toString());
 
         assertThat(status).isEqualTo(1);
         assertThat(outLines()).isEmpty();
         assertThat(errLines())
-                .containsExactly("rafthttp decode: " + damaged
+                .containsExactly("rafthttp decode: cannot decode " + damaged
                         + ": corrupt frame at offset 0: frame type 7 is none of 0, 1 and 2");
     }
 
     @Test
-    void shouldSayTheLimitWhenAFrameIsAnnouncedAboveIt() throws IOException {
+    void shouldReportLimitWhenFrameIsTooLarge() throws IOException {
         byte[] huge = new byte[Long.BYTES];
         Arrays.fill(huge, (byte) 0x7f);
-        Path file = Files.write(folder.resolve("huge"), huge);
+        Path file = Files.write(directory.resolve("huge"), huge);
 
         int status = run("decode", "--stream=snapshot", file.toString());
 
@@ -171,11 +171,11 @@ class DecodeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 7, 8, 93})
-    void shouldSayThatTheMessageIsNotWholeWhenASnapshotIsCutWithinIt(int bytes) throws IOException {
-        byte[] whole = Files.readAllBytes(GOLDEN.resolve("raft-snapshot.bin"));
-        Path cut = Files.write(folder.resolve("cut"), Arrays.copyOf(whole, bytes));
+    void shouldFailWhenSnapshotMessageIsTruncated(int bytes) throws IOException {
+        byte[] complete = Files.readAllBytes(GOLDEN.resolve("raft-snapshot.bin"));
+        Path truncated = Files.write(directory.resolve("cut"), Arrays.copyOf(complete, bytes));
 
-        int status = run("decode", "--stream=snapshot", cut.toString());
+        int status = run("decode", "--stream=snapshot", truncated.toString());
 
         assertThat(status).isEqualTo(1);
         assertThat(outLines()).isEmpty();
@@ -186,9 +186,9 @@ class DecodeTest {
     }
 
     @Test
-    void shouldPrintTheNumberOfATypeWhenItIsUnknown() throws IOException {
+    void shouldPrintNumericTypeWhenTypeIsUnknown() throws IOException {
         // A message with type 99 and term 5.
-        Path file = Files.write(folder.resolve("later"), new byte[] {0, 0, 0, 0, 0, 0, 0, 4, 0x08, 99, 0x20, 5});
+        Path file = Files.write(directory.resolve("later"), new byte[] {0, 0, 0, 0, 0, 0, 0, 4, 0x08, 99, 0x20, 5});
 
         int status = run("decode", "--stream=message", file.toString());
 
@@ -197,11 +197,11 @@ class DecodeTest {
     }
 
     @Test
-    void shouldSayThatItCannotBeReadWhenThereIsNoSuchFile() {
-        int status = run("decode", "--stream=message", folder.resolve("none").toString());
+    void shouldFailWhenFileIsMissing() {
+        int status = run("decode", "--stream=message", directory.resolve("none").toString());
 
         assertThat(status).isEqualTo(1);
-        assertThat(errLines()).singleElement().asString().endsWith("none: cannot be read: there is no such file");
+        assertThat(errLines()).singleElement().asString().endsWith("none: no such file");
     }
 
     @ParameterizedTest
@@ -210,14 +210,14 @@ class DecodeTest {
         --stream=http -                | --stream "http": expected msgappv2, message or snapshot
         --stream=message               | Missing required parameter: 'FILE'
         """)
-    void shouldNameTheOptionWhenOneIsInvalid(String options, String error) {
+    void shouldRejectInvalidOption(String options, String error) {
         assertThat(run(("decode " + options).split(" ", -1))).isEqualTo(2);
 
         assertThat(errLines()).singleElement().asString().startsWith("rafthttp decode: " + error);
     }
 
     @Test
-    void shouldEndInSilenceWhenNobodyReadsItsOutput() {
+    void shouldExitQuietlyWhenOutputIsClosed() {
         PrintStream closed = new PrintStream(new OutputStream() {
             @Override
             public void write(int b) throws IOException {
@@ -238,7 +238,7 @@ class DecodeTest {
 
     @ParameterizedTest
     @CsvSource({"crc32c, 1000", "zstd, 1000", "'full-acks, crc32c-optional, zstd', 100000"})
-    void shouldPrintTheSameLinesWhenTheFramesAreInBlocks(String extensions, int blockBytes) throws IOException {
+    void shouldPrintSameOutputWhenFramesAreInBlocks(String extensions, int blockBytes) throws IOException {
         List<String> expected = linesOf("random");
         Path file = write("blocks", blocks("random", extensions, blockBytes));
 
@@ -250,7 +250,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldFollowTheResponseWhenBothDirectionsOfAConnectionWereCaptured() throws IOException {
+    void shouldReadExtensionsFromCapturedResponse() throws IOException {
         List<String> expected = linesOf("seed-sequence");
         List<byte[]> sent = new ArrayList<>(List.of(ascii("GET /raft/probing HTTP/1.1\r\nHost: a\r\n\r\n"
                 + "POST /raft/stream/echo HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
@@ -261,7 +261,7 @@ class DecodeTest {
         }
         String request = write("request", sent).toString();
         Path response = Files.writeString(
-                folder.resolve("response"),
+                directory.resolve("response"),
                 "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}"
                         + "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n"
                         + "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n"
@@ -272,19 +272,19 @@ class DecodeTest {
         assertThat(run("decode", "--stream=msgappv2", request)).isEqualTo(1);
 
         assertThat(outLines()).isEqualTo(expected);
-        assertThat(errLines()).singleElement().asString().endsWith("give --response or --extensions");
+        assertThat(errLines()).singleElement().asString().endsWith("specify --response or --extensions");
     }
 
     @Test
-    void shouldSaySoWhenAConnectionHasNoStream() throws IOException {
-        Path probe = Files.writeString(folder.resolve("probe"), "GET /raft/probing HTTP/1.1\r\nHost: a\r\n\r\n");
+    void shouldFailWhenCaptureContainsNoStream() throws IOException {
+        Path probe = Files.writeString(directory.resolve("probe"), "GET /raft/probing HTTP/1.1\r\nHost: a\r\n\r\n");
 
         assertThat(run("decode", "--stream=message", probe.toString())).isEqualTo(1);
-        assertThat(errLines()).singleElement().asString().endsWith("is a stream or a snapshot");
+        assertThat(errLines()).singleElement().asString().endsWith("no stream or snapshot found in the capture");
     }
 
     @Test
-    void shouldNameTheOffsetOfTheBlockWhenItsChecksumDoesNotMatch() throws IOException {
+    void shouldReportBlockOffsetWhenChecksumIsInvalid() throws IOException {
         // The first block contains exactly the first frame.
         List<byte[]> blocks = blocks("seed-sequence", "crc32c", 114);
         blocks.get(1)[20] ^= 1;
@@ -301,7 +301,7 @@ class DecodeTest {
     }
 
     @Test
-    void shouldSayWhereItEndedWhenTheCaptureIsCutWithinABlock() throws IOException {
+    void shouldReportOffsetWhenBlockIsTruncated() throws IOException {
         List<byte[]> blocks = blocks("seed-sequence", "crc32c", 114);
         Path file = write("cut", List.of(blocks.get(0), Arrays.copyOf(blocks.get(1), 9)));
 
@@ -312,24 +312,24 @@ class DecodeTest {
 
     @ParameterizedTest
     @CsvSource({
-        "--stream=message --extensions=gzip, expected some of crc32c",
-        "--stream=snapshot --extensions=zstd, expected msgappv2 or message",
-        "--stream=message --extensions=zstd --response=r, either this option or --extensions",
-        "--stream=message --response=none, there is no such file"
+        "--stream=message --extensions=gzip, expected one or more of crc32c",
+        "--stream=snapshot --extensions=zstd, cannot be combined with --extensions or --response",
+        "--stream=message --extensions=zstd --response=r, cannot be combined with --extensions",
+        "--stream=message --response=none, cannot read file: no such file"
     })
-    void shouldSayWhatIsWrongWhenTheExtensionsAre(String options, String said) {
+    void shouldRejectInvalidExtensionOptions(String options, String expected) {
         assertThat(run(("decode " + options + " file").split(" "))).isEqualTo(2);
-        assertThat(errLines()).singleElement().asString().contains(said);
+        assertThat(errLines()).singleElement().asString().contains(expected);
     }
 
     @Test
-    void shouldDecodeEachRepeatedHeartbeatWhenAStreamHasGroups() throws IOException {
+    void shouldDecodeRepeatedGroupHeartbeats() throws IOException {
         Message heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(1)
                 .setTo(2)
                 .build();
-        Path body = Files.write(folder.resolve("body"), StreamBodies.inGroups(heartbeat, 7, 8, 7, 8));
+        Path body = Files.write(directory.resolve("body"), StreamBodies.inGroups(heartbeat, 7, 8, 7, 8));
 
         assertThat(run("decode", "--stream=message", "--extensions=groups", "--remote=a", "--local=b", body.toString()))
                 .isZero();
@@ -341,9 +341,9 @@ class DecodeTest {
     }
 
     @Test
-    void shouldFailWhenAChunkIsMalformed() throws IOException {
+    void shouldFailWhenChunkIsMalformed() throws IOException {
         Path capture = Files.writeString(
-                folder.resolve("chunk"), "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n");
+                directory.resolve("chunk"), "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n");
 
         assertThat(run("decode", "--stream=message", capture.toString())).isEqualTo(1);
         assertThat(errLines()).singleElement().asString().contains("invalid HTTP");
@@ -367,7 +367,7 @@ class DecodeTest {
     private Path write(String name, List<byte[]> pieces) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         pieces.forEach(all::writeBytes);
-        return Files.write(folder.resolve(name), all.toByteArray());
+        return Files.write(directory.resolve(name), all.toByteArray());
     }
 
     private static byte[] ascii(String text) {

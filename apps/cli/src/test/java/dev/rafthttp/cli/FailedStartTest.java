@@ -54,7 +54,7 @@ class FailedStartTest {
         --initial-cluster  | relay --initial-cluster=a=$USED --targets=a=$FREE --listen-node=$FREE
         --listen-uplink    | relay --initial-cluster=a=$FREE --targets=a=$FREE --listen-node=$FREE --local=a --listen-uplink=$USED
         """)
-    void shouldNameTheOptionAndLeaveNoDirectoryWhenAPortIsInUse(String option, String command) throws IOException {
+    void shouldReportOptionAndCleanUpWhenPortIsInUse(String option, String command) throws IOException {
         try (ServerSocket used = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + used.getLocalPort();
 
@@ -68,7 +68,7 @@ class FailedStartTest {
     }
 
     @Test
-    void shouldRemoveOnlyWhatItCreatedWhenADirectoryCannotBeUsed() throws IOException {
+    void shouldKeepExistingDirectoriesWhenStartFails() throws IOException {
         Path existing = Files.createDirectory(directory.resolve("existing"));
         Path file = Files.createFile(directory.resolve("file"));
 
@@ -82,7 +82,7 @@ class FailedStartTest {
     }
 
     @Test
-    void shouldKeepItsDirectoriesWhenItHasStarted() {
+    void shouldKeepCreatedDirectoriesWhenStartSucceeds() {
         assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"
                         + " --snapshot-dir=$DIR/snapshots --state-dir=$DIR/state"))
                 .isZero();
@@ -102,18 +102,18 @@ class FailedStartTest {
                 "--peer-crl-file=$FIFO",
                 "--peer-key-file=$FIFO --peer-cert-file=$CERT"
             })
-    void shouldRejectAFifoInsteadOfWaitingForItsWriter(String options) throws Exception {
+    void shouldRejectFifoWithoutBlocking(String options) throws Exception {
         Path cert = new TestCa("ca").mutual(directory, "a", "127.0.0.1").certFile();
-        String given = options.replace("$FIFO", fifo("fifo").toString()).replace("$CERT", cert.toString());
+        String expanded = options.replace("$FIFO", fifo("fifo").toString()).replace("$CERT", cert.toString());
 
-        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE,b=https://127.0.0.1:2 " + given))
+        assertThat(run("sidecar --name=a --initial-cluster=a=$FREE,b=https://127.0.0.1:2 " + expanded))
                 .isEqualTo(2);
 
         assertThat(error()).contains(options.substring(0, options.indexOf('=')), "not a regular file");
     }
 
     @Test
-    void shouldRejectAFifoInTheStateDirectory() throws Exception {
+    void shouldRejectFifoInStateDirectory() throws Exception {
         fifo("peers.json");
 
         assertThat(run("sidecar --name=a --initial-cluster=a=$FREE --listen-node=$FREE"

@@ -33,7 +33,7 @@ class MainTest {
     private final Map<String, String> environment = new HashMap<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private int run(String... args) {
         return Main.run(args, environment, print(out), print(err), new CountDownLatch(1));
@@ -52,11 +52,11 @@ class MainTest {
     }
 
     private String file(String content) throws IOException {
-        return Files.writeString(folder.resolve("rafthttp.yaml"), content).toString();
+        return Files.writeString(directory.resolve("rafthttp.yaml"), content).toString();
     }
 
     @Test
-    void shouldPrintEtcdsIdsWhenAMemberIsNamed() {
+    void shouldPrintEtcdCompatibleIds() {
         int status = run("member-id", "--name", "b", "--initial-cluster", LAB, "--initial-cluster-token", "lab");
 
         assertThat(status).isZero();
@@ -65,7 +65,7 @@ class MainTest {
     }
 
     @Test
-    void shouldPrintUnsignedDecimalIdsWhenTheyAreForTheJsonOfMessages() {
+    void shouldPrintUnsignedIdsWhenDecimalIsSet() {
         int status = run("member-id", "--decimal", "--name=c", "--initial-cluster", LAB, "--initial-cluster-token=lab");
 
         assertThat(status).isZero();
@@ -73,7 +73,7 @@ class MainTest {
     }
 
     @Test
-    void shouldTakeTheCommandLineBeforeTheEnvironmentBeforeTheFileWhenAllHaveAValue() throws IOException {
+    void shouldPreferCommandLineOverEnvironmentOverConfigFile() throws IOException {
         String config = file("name: a\ninitial-cluster: " + LAB + "\ninitial-cluster-token: lab\n");
 
         assertThat(run("member-id", "--config-file", config)).isZero();
@@ -87,7 +87,7 @@ class MainTest {
     }
 
     @Test
-    void shouldTakeAnEmptyVariableForNoneWhenAnOptionHasADefaultOrTheFileAValue() throws IOException {
+    void shouldTreatEmptyVariableAsUnset() throws IOException {
         environment.put("RAFTHTTP_INITIAL_CLUSTER_TOKEN", "");
         environment.put("RAFTHTTP_NAME", "");
         environment.put("RAFTHTTP_CONFIG_FILE", "");
@@ -103,7 +103,7 @@ class MainTest {
     }
 
     @Test
-    void shouldWarnOfAVariableWhenItIsNotAnOptionOfTheCommand() {
+    void shouldWarnWhenVariableIsUnrecognized() {
         environment.put("RAFTHTTP_INITIAL_CLUSTR", "x");
         environment.put("RAFTHTTP_CONFIG", "x");
         environment.put("RAFTHTTP_CALLBACK_URL", "http://127.0.0.1:1");
@@ -113,16 +113,16 @@ class MainTest {
         assertThat(run("member-id", "--name=a", "--initial-cluster=" + LAB)).isZero();
 
         assertThat(errLines())
-                .map(line -> line.replaceFirst(", which is not an option.*", ""))
+                
                 .containsExactly(
-                        "rafthttp member-id: warning: ignoring the environment variable RAFTHTTP_CALLBACK_URL",
-                        "rafthttp member-id: warning: ignoring the environment variable RAFTHTTP_CONFIG",
-                        "rafthttp member-id: warning: ignoring the environment variable RAFTHTTP_INITIAL_CLUSTR");
+                        "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_CALLBACK_URL",
+                        "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_CONFIG",
+                        "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_INITIAL_CLUSTR");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"sidecar", "relay", "tap", "decode", "member-id"})
-    void shouldPrintTheVersionAndNothingElseWhenAskedTo(String command) {
+    void shouldPrintOnlyVersionWhenRequested(String command) {
         environment.put("RAFTHTTP_NO_OPTION", "x");
 
         assertThat(run(command, "--version")).isZero();
@@ -142,7 +142,7 @@ class MainTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void shouldExplainEveryOptionOfItsExamplesWhenAskedForHelp(String command) {
+    void shouldDocumentEveryOptionUsedInExamples(String command) {
         assertThat(run(("help " + command).split(" ", -1))).isZero();
 
         String[] parts = out.toString(StandardCharsets.UTF_8).split("\nOptions:\n", 2);
@@ -157,7 +157,7 @@ class MainTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void shouldKeepEveryWordOfTheHelpOnOneLine(String command) {
+    void shouldNotSplitWordsWhenWrappingHelp(String command) {
         assertThat(run((command + " --help").split(" ", -1))).isZero();
 
         CommandLine line = Commands.tree(Main.commands(System.out, System.err, new CountDownLatch(0)), List.of());
@@ -171,7 +171,7 @@ class MainTest {
     }
 
     @Test
-    void shouldPrintHelpWhenTheEnvironmentHasAnInvalidValue() {
+    void shouldPrintHelpWhenEnvironmentIsInvalid() {
         environment.put("RAFTHTTP_NODE_TOKEN_FILE", "absent");
         environment.put("RAFTHTTP_CONFIG_FILE", "absent");
 
@@ -179,7 +179,7 @@ class MainTest {
     }
 
     @Test
-    void shouldListAllCommandsWhenNoneIsNamed() {
+    void shouldListCommandsWhenHelpHasNoArgument() {
         assertThat(run("help")).isZero();
 
         assertThat(outLines())
@@ -188,7 +188,7 @@ class MainTest {
     }
 
     @Test
-    void shouldKeepAFlagOnWhenTheEnvironmentSetsItToo() {
+    void shouldEnableFlagWhenSetInBothCommandLineAndEnvironment() {
         environment.put("RAFTHTTP_DECIMAL", "true");
 
         assertThat(run("member-id", "--decimal", "--name=c", "--initial-cluster", LAB, "--initial-cluster-token=lab"))
@@ -201,20 +201,20 @@ class MainTest {
         member-id --naem a | Possible solutions: --name
         sidcar             | rafthttp sidecar
         """)
-    void shouldSuggestANameWhenOneIsMisspelled(String arguments, String suggestion) {
+    void shouldSuggestCorrectionWhenNameIsMisspelled(String arguments, String suggestion) {
         assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
 
         assertThat(errLines()).hasSize(3).element(1).asString().contains(suggestion);
     }
 
     @Test
-    void shouldRejectAnOptionWhenItIsGivenTwice() {
+    void shouldRejectDuplicateOption() {
         assertThat(run("sidecar", "--slow-delay=1s", "--slow-delay=2s")).isEqualTo(2);
         assertThat(errLines()).singleElement().asString().contains("--slow-delay", "only once");
     }
 
     @Test
-    void shouldFindTheFileByTheEnvironmentWhenItIsNamedThere() throws IOException {
+    void shouldReadConfigFilePathFromEnvironment() throws IOException {
         environment.put(
                 "RAFTHTTP_CONFIG_FILE",
                 file("name: a\ninitial-cluster-token: lab\ninitial-cluster:\n  - a=http://127.0.0.1:11380\n"
@@ -225,18 +225,18 @@ class MainTest {
     }
 
     @Test
-    void shouldNameTheKeyWhenTheFileHasOneThatIsNoOption() throws IOException {
+    void shouldRejectUnknownConfigKey() throws IOException {
         String config = file("name: a\ninitial-clutser: x\n");
 
         assertThat(run("member-id", "--config-file", config, "--initial-cluster", LAB))
                 .isEqualTo(2);
         assertThat(errLines())
                 .containsExactly("rafthttp member-id: --config-file \"" + config
-                        + "\": line 2: initial-clutser is not an option of this command");
+                        + "\": line 2: unknown option initial-clutser");
     }
 
     @Test
-    void shouldTakeTheFilesValuesAsTheyAreWritten() throws IOException {
+    void shouldReadConfigValuesAsStrings() throws IOException {
         String config = file("name: no\ninitial-cluster-token: 1.10\ninitial-cluster: no=http://127.0.0.1:11380\n");
 
         assertThat(run("member-id", "--config-file", config)).isZero();
@@ -252,7 +252,7 @@ class MainTest {
     }
 
     @Test
-    void shouldReadAnIdOfTheFileAsHexWhenItLooksOctal() throws IOException {
+    void shouldNotParseConfigIdsAsYamlNumbers() throws IOException {
         String config = file("member-id: 010\ncluster-id: 1_0\npeer: [010=http://127.0.0.1:1]\n");
 
         assertThat(run("sidecar", "--config-file", config)).isEqualTo(2);
@@ -271,12 +271,12 @@ class MainTest {
         name:\\n  b: c                | line 2: expected a value or a list of values for name
         name: [a, [b]]                | line 1: expected a value or a list of values for name
         name: &x [*x]                 | line 1: expected a value or a list of values for name
-        name: a\\n? [b]\\n: c         | line 2: expected the name of an option
+        name: a\\n? [b]\\n: c         | line 2: expected an option name
         name: a\\n---\\nname: b       | line 2: invalid YAML
         name: *x                      | line 1: invalid YAML
         name: a\\n<<: {x: y}          | line 2: expected a value or a list of values for <<
         """)
-    void shouldNameTheLineWhenTheFileIsWrong(String content, String expected) throws IOException {
+    void shouldReportLineNumberWhenConfigIsInvalid(String content, String expected) throws IOException {
         String config = file(content.replace("\\n", "\n"));
 
         assertThat(run("member-id", "--name=a", "--initial-cluster=" + LAB, "--config-file", config))
@@ -286,7 +286,7 @@ class MainTest {
     }
 
     @Test
-    void shouldRefuseAFileOfAliasesThatGrowWithoutBound() throws IOException {
+    void shouldRejectYamlAliasBomb() throws IOException {
         StringBuilder bomb = new StringBuilder("a0: &a0 [x, x]\n");
         for (int i = 1; i < 60; i++) {
             bomb.append("a")
@@ -307,8 +307,8 @@ class MainTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWhenTheFileCannotBeUsed() throws IOException {
-        String missing = folder.resolve("none.yaml").toString();
+    void shouldFailWhenConfigFileIsMissingOrMalformed() throws IOException {
+        String missing = directory.resolve("none.yaml").toString();
 
         assertThat(run("member-id", "--name=a", "--initial-cluster=" + LAB, "--config-file=" + missing))
                 .isEqualTo(2);
@@ -321,16 +321,16 @@ class MainTest {
     }
 
     @Test
-    void shouldSayWhatIsMissingWhenThereAreNoOptions() {
+    void shouldReportMissingRequiredOption() {
         assertThat(run("member-id")).isEqualTo(2);
         assertThat(errLines())
-                .containsExactly("rafthttp member-id: --initial-cluster is missing: expected NAME=URL of every member");
+                .containsExactly("rafthttp member-id: missing --initial-cluster: specify NAME=URL for every member");
     }
 
     @Test
-    void shouldCombineTlsOptionsFromTheEnvironmentAndTheFile() throws IOException {
-        String config = file("peer-key-file: " + folder.resolve("a.key") + "\npeer-client-cert-auth: true\n");
-        environment.put("RAFTHTTP_PEER_CERT_FILE", folder.resolve("a.pem").toString());
+    void shouldMergeTlsOptionsFromEnvironmentAndConfigFile() throws IOException {
+        String config = file("peer-key-file: " + directory.resolve("a.key") + "\npeer-client-cert-auth: true\n");
+        environment.put("RAFTHTTP_PEER_CERT_FILE", directory.resolve("a.pem").toString());
 
         int status =
                 run("sidecar", "--config-file=" + config, "--name=a", "--initial-cluster=a=http://127.0.0.1:11380");
@@ -341,7 +341,7 @@ class MainTest {
     }
 
     @Test
-    void shouldDeriveTheSameIdsWhenTheSchemesAreInUpperCase() {
+    void shouldDeriveSameIdsWhenSchemeIsUppercase() {
         int status = run(
                 "member-id",
                 "--name=b",
@@ -354,12 +354,12 @@ class MainTest {
     }
 
     @Test
-    void shouldPrintOneLineWhenACommandFailsInAWayThatNobodyHasForeseen() {
+    void shouldPrintOneLineWhenCommandThrowsUnexpectedException() {
         @CommandLine.Command(name = "failing")
         class Failing implements Callable<Integer> {
             @Override
             public Integer call() {
-                throw new IllegalStateException("the API cannot be started", new IOException("Too many open files"));
+                throw new IllegalStateException("cannot start API", new IOException("Too many open files"));
             }
         }
 
@@ -367,11 +367,11 @@ class MainTest {
                 Commands.run(new String[] {"failing"}, environment, print(out), print(err), List.of(new Failing()));
 
         assertThat(status).isOne();
-        assertThat(errLines()).containsExactly("rafthttp failing: the API cannot be started: Too many open files");
+        assertThat(errLines()).containsExactly("rafthttp failing: command failed: cannot start API: Too many open files");
     }
 
     @Test
-    void shouldNotReadAFileWhenAnArgumentBeginsWithAnAtSign() {
+    void shouldNotExpandAtFileArguments() {
         int status = run("member-id", "@.");
 
         assertThat(status).isEqualTo(2);

@@ -35,10 +35,10 @@ class OptionsPageTest {
     private final StringBuilder text = new StringBuilder();
 
     /** Maps each table row to the first command that lists it, so that shared options appear only once. */
-    private final Map<String, String> written = new HashMap<>();
+    private final Map<String, String> commandByRow = new HashMap<>();
 
     @Test
-    void shouldListEveryOptionAsItsHelpDoes() throws IOException {
+    void shouldMatchCommandHelp() throws IOException {
         CommandLine root = Commands.tree(Main.commands(System.out, System.err, new CountDownLatch(0)), List.of());
         root.getSubcommands().values().forEach(command -> addCommand(command.getCommandSpec()));
         String page = Files.readString(PAGE);
@@ -54,12 +54,12 @@ class OptionsPageTest {
 
     private void addCommand(CommandSpec command) {
         String name = command.name();
-        text.append("\n## " + name + "\n\n" + prose(command.usageMessage().description()) + "\n");
+        text.append("\n## " + name + "\n\n" + markdown(command.usageMessage().description()) + "\n");
         Help.sections(command).forEach((heading, arguments) -> addTable(name, heading, arguments));
         Map<String, String> statuses = command.usageMessage().exitCodeList();
         if (!statuses.isEmpty()) {
             text.append(statuses.entrySet().stream()
-                    .map(status -> "**" + status.getKey() + "** " + prose(status.getValue()))
+                    .map(status -> "**" + status.getKey() + "** " + markdown(status.getValue()))
                     .collect(Collectors.joining("; ", "\nExit status: ", ".\n")));
         }
     }
@@ -72,8 +72,8 @@ class OptionsPageTest {
             if (COMMON.contains(name)) {
                 continue;
             }
-            String row = "| `" + Help.synopsis(argument) + "` | " + prose(Help.description(argument)) + " |\n";
-            String first = written.putIfAbsent(row, command);
+            String row = "| `" + Help.synopsis(argument) + "` | " + markdown(Help.description(argument)) + " |\n";
+            String first = commandByRow.putIfAbsent(row, command);
             if (first == null) {
                 rows.append(row);
             } else {
@@ -88,7 +88,7 @@ class OptionsPageTest {
     }
 
     /** Converts help text to Markdown, formatting options and URLs as code. */
-    private static String prose(String... lines) {
+    private static String markdown(String... lines) {
         return String.join(" ", lines)
                 .replace("|", "\\|")
                 .replace("<", "&lt;")

@@ -32,17 +32,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code tap} and {@code status} against a sidecar that listens on a Unix socket and requires a token. */
 class TapCommandTest {
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final URI PEER = URI.create("http://127.0.0.1:9");
 
-    private final URI own = FreeUrls.next();
+    private final URI localUrl = FreeUrls.next();
     private final String message =
-            "{\"type\":\"MsgHeartbeat\",\"from\":\"%s\",\"to\":\"%s\",\"term\":\"7\"}".formatted(id(own), id(PEER));
+            "{\"type\":\"MsgHeartbeat\",\"from\":\"%s\",\"to\":\"%s\",\"term\":\"7\"}".formatted(id(localUrl), id(PEER));
     private final List<CountDownLatch> stops = new ArrayList<>();
     private final List<CompletableFuture<Integer>> commands = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path socket;
     private Path token;
@@ -83,35 +83,35 @@ class TapCommandTest {
 
     @BeforeEach
     void startSidecar() throws IOException {
-        socket = folder.resolve("node.sock");
-        token = Files.writeString(folder.resolve("token"), "secret");
+        socket = directory.resolve("node.sock");
+        token = Files.writeString(directory.resolve("token"), "secret");
         sidecarStop = new CountDownLatch(1);
         run(
                 sidecarStop,
                 "sidecar",
                 "--name=a",
-                "--initial-cluster=a=" + own + ",b=" + PEER,
+                "--initial-cluster=a=" + localUrl + ",b=" + PEER,
                 "--listen-node=unix:" + socket,
                 "--node-token-file=" + token,
-                "--snapshot-dir=" + folder.resolve("snapshots"),
-                "--state-dir=" + folder.resolve("state"),
+                "--snapshot-dir=" + directory.resolve("snapshots"),
+                "--state-dir=" + directory.resolve("state"),
                 "--shutdown-grace=100ms",
                 "--log-level=error");
-        await().atMost(LIMIT).until(() -> Files.exists(socket));
+        await().atMost(TIMEOUT).until(() -> Files.exists(socket));
     }
 
     @AfterEach
     void stopAll() throws Exception {
         stops.forEach(CountDownLatch::countDown);
         for (CompletableFuture<Integer> command : commands) {
-            command.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+            command.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
-    private Running tap(CountDownLatch stop, String... more) {
+    private Running tap(CountDownLatch stop, String... extraArgs) {
         List<String> args = new ArrayList<>(
                 List.of("tap", "--node=unix:" + socket, "--node-token-file=" + token, "--log-level=error"));
-        args.addAll(List.of(more));
+        args.addAll(List.of(extraArgs));
         return run(stop, args.toArray(String[]::new));
     }
 
@@ -131,12 +131,12 @@ class TapCommandTest {
     }
 
     @Test
-    void shouldShowWhatIsSentUntilItIsTold() throws Exception {
+    void shouldPrintMessagesUntilStopped() throws Exception {
         CountDownLatch stop = new CountDownLatch(1);
         Running tap = tap(stop, "--type=MsgHeartbeat", "--to=b");
 
         // Retry, because a message may be sent before the tap attaches.
-        await().atMost(LIMIT).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             post();
             return !tap.text().isEmpty();
         });
@@ -144,45 +144,45 @@ class TapCommandTest {
         assertThat(tap.text().lines().findFirst().orElseThrow())
                 .containsPattern("^20.* a → b +MsgHeartbeat +term 7 +index 0 ");
         stop.countDown();
-        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isZero();
+        assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isZero();
         assertThat(tap.errors()).isEmpty();
     }
 
     @Test
-    void shouldWriteAFileThatCheckReads() throws Exception {
+    void shouldWriteTraceReadableByCheck() throws Exception {
         CountDownLatch stop = new CountDownLatch(1);
-        Path trace = folder.resolve("trace.jsonl");
+        Path trace = directory.resolve("trace.jsonl");
         Running tap = tap(stop, "--output=" + trace);
-        await().atMost(LIMIT).until(() -> Files.exists(trace));
+        await().atMost(TIMEOUT).until(() -> Files.exists(trace));
 
         post();
-        await().atMost(LIMIT).until(() -> Files.readString(trace).endsWith("\n"));
+        await().atMost(TIMEOUT).until(() -> Files.readString(trace).endsWith("\n"));
         stop.countDown();
-        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isZero();
+        assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isZero();
 
         Running check = run(stop, "check", trace.toString());
-        assertThat(check.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isZero();
-        assertThat(check.text()).endsWith(" in 1 messages\n");
+        assertThat(check.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isZero();
+        assertThat(check.text()).startsWith("messages checked: 1,");
     }
 
     @Test
-    void shouldListTheNamesWhenAFilterHasAnUnknownOne() throws Exception {
+    void shouldListMemberNamesWhenFilterNameIsUnknown() throws Exception {
         Running tap = tap(new CountDownLatch(1), "--from=xyz");
 
-        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(2);
+        assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(2);
         assertThat(tap.errors()).contains("--from \"xyz\": expected one of a, b, or a hexadecimal ID");
     }
 
     @Test
-    void shouldNameTheOptionWhenNobodyListens() throws Exception {
+    void shouldSuggestNodeOptionWhenConnectionIsRefused() throws Exception {
         Running status = run(new CountDownLatch(1), "status", "--node=" + FreeUrls.next(), "--log-level=error");
 
-        assertThat(status.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
-        assertThat(status.errors()).contains("--node must be the --listen-node").doesNotContain("Exception");
+        assertThat(status.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
+        assertThat(status.errors()).contains("--node matches the --listen-node").doesNotContain("Exception");
     }
 
     @Test
-    void shouldPrintWhatIsWrongWhenAskedForTheStatus() throws Exception {
+    void shouldPrintProblemsInStatus() throws Exception {
         post();
 
         Running status = run(
@@ -192,7 +192,7 @@ class TapCommandTest {
                 "--node-token-file=" + token,
                 "--log-level=error");
 
-        assertThat(status.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(3);
+        assertThat(status.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(3);
         assertThat(status.text())
                 .contains("No Raft node is attached", "seen by the sidecar of a")
                 .containsPattern("(?m)^term +7$")
@@ -200,22 +200,22 @@ class TapCommandTest {
     }
 
     @Test
-    void shouldEndWithAnErrorWhenTheSidecarEnds() throws Exception {
+    void shouldFailWhenSidecarStops() throws Exception {
         Running tap = tap(new CountDownLatch(1), "--json");
-        await().atMost(LIMIT).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             post();
             return tap.text().contains("\"message\":{");
         });
 
         sidecarStop.countDown();
 
-        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
-        assertThat(tap.errors()).contains("rafthttp tap: unix:" + socket + ": ");
+        assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
+        assertThat(tap.errors()).contains("rafthttp tap: cannot tap unix:" + socket + ": ");
     }
 
     @Test
-    void shouldSayWhyItIsRefused() throws Exception {
-        Path wrong = Files.writeString(folder.resolve("wrong"), "other");
+    void shouldReportUnauthorizedWhenTokenIsWrong() throws Exception {
+        Path wrong = Files.writeString(directory.resolve("wrong"), "other");
 
         Running tap = run(
                 new CountDownLatch(1),
@@ -224,25 +224,25 @@ class TapCommandTest {
                 "--node-token-file=" + wrong,
                 "--log-level=error");
 
-        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
+        assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
         assertThat(tap.errors()).contains("it responded with 401").contains("Authorization: Bearer");
     }
 
     @Test
-    void shouldTakeTheUrlAsAnArgument() throws Exception {
+    void shouldAcceptUrlAsPositionalArgument() throws Exception {
         String url = FreeUrls.next().toString();
         Running status = run(new CountDownLatch(1), "status", url);
 
-        assertThat(status.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isOne();
-        assertThat(status.errors()).startsWith("rafthttp status: " + url + ": ");
+        assertThat(status.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isOne();
+        assertThat(status.errors()).startsWith("rafthttp status: cannot connect to " + url + ": ");
     }
 
     @ParameterizedTest
     @CsvSource({"--node, unix:relative", "--type, MsgNone", "--group, -1", "--node-token-file, /none"})
-    void shouldNameTheOptionWhenOneIsInvalid(String option, String value) throws Exception {
+    void shouldRejectInvalidOption(String option, String value) throws Exception {
         Running tap = run(new CountDownLatch(1), "tap", option + "=" + value);
 
-        assertThat(tap.status().get(LIMIT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(2);
+        assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(2);
         assertThat(tap.errors()).startsWith("rafthttp tap: " + option + " \"" + value + "\": ");
     }
 }

@@ -12,39 +12,39 @@ import java.util.concurrent.TimeUnit;
 final class EtcdProcesses {
     private static final long STOP_SECONDS = 10;
 
-    private final List<Process> all = new ArrayList<>();
+    private final List<Process> processes = new ArrayList<>();
 
     /**
      * Starts a member that logs to {@code NAME.log} in the given directory.
      *
-     * @param cluster the options shared by all members
-     * @param more additional options, appended last so that they override the others
+     * @param clusterOptions the options shared by all members
+     * @param extraOptions additional options, appended last so that they override the others
      */
-    Process start(String name, MemberUrls urls, Path folder, List<String> cluster, List<String> more)
+    Process start(String name, MemberUrls urls, Path directory, List<String> clusterOptions, List<String> extraOptions)
             throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 "etcd",
                 "--name=" + name,
-                "--data-dir=" + folder.resolve(name),
+                "--data-dir=" + directory.resolve(name),
                 "--initial-advertise-peer-urls=" + urls.frontend(),
                 "--listen-peer-urls=" + urls.target(),
                 "--listen-client-urls=" + urls.client(),
                 "--advertise-client-urls=" + urls.client()));
-        command.addAll(cluster);
-        command.addAll(more);
-        File log = Files.createDirectories(folder).resolve(name + ".log").toFile();
+        command.addAll(clusterOptions);
+        command.addAll(extraOptions);
+        File log = Files.createDirectories(directory).resolve(name + ".log").toFile();
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
                 .start();
-        all.add(process);
+        processes.add(process);
         return process;
     }
 
     /** Stops all members and waits for them to exit, so that their directories can be deleted. */
     void stop() throws InterruptedException {
-        all.forEach(Process::destroy);
-        for (Process process : all) {
+        processes.forEach(Process::destroy);
+        for (Process process : processes) {
             if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly().waitFor();
             }

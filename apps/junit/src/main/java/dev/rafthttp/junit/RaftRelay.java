@@ -64,7 +64,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private static final String TOKEN = "junit";
 
     /** Waits normally take seconds; the margin is for busy machines. */
-    private static final Duration LONGEST = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final Map<String, MemberUrls> members = new LinkedHashMap<>();
     private final RecentMessages messages = new RecentMessages();
@@ -77,7 +77,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private RaftRelay(List<String> names) {
         List<URI> free = LoopbackUrls.free(3 * names.size() + 1);
         if (names.isEmpty() || Set.copyOf(names).size() < names.size()) {
-            throw new IllegalArgumentException("members " + names + ": expected one or more different names");
+            throw new IllegalArgumentException("at least one member is required and names must be unique: " + names);
         }
         for (int i = 0; i < names.size(); i++) {
             members.put(names.get(i), new MemberUrls(free.get(3 * i), free.get(3 * i + 1), free.get(3 * i + 2)));
@@ -88,7 +88,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         try {
             stateDir = Files.createTempDirectory("rafthttp-relay");
         } catch (IOException e) {
-            throw new UncheckedIOException("the relay's directory cannot be created", e);
+            throw new UncheckedIOException("cannot create relay state directory", e);
         }
         RelayOptions options = new RelayOptions(
                 new Topology(cluster(), Optional.empty(), Optional.empty(), Optional.empty()),
@@ -98,7 +98,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
                 stateDir,
                 TransportSettings.DEFAULT,
                 new Experiment(true, true));
-        relay = new Relay(options, messages::saw);
+        relay = new Relay(options, messages::add);
     }
 
     /** Creates a relay between the named members, and allocates free loopback ports for them. */
@@ -107,7 +107,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     /** Formats the members as {@code NAME=URL,...}. */
-    private String named(Function<MemberUrls, URI> url) {
+    private String formatUrls(Function<MemberUrls, URI> url) {
         return members.entrySet().stream()
                 .map(member -> member.getKey() + "=" + url.apply(member.getValue()))
                 .collect(Collectors.joining(","));
@@ -116,7 +116,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private MemberUrls urls(String member) {
         MemberUrls urls = members.get(member);
         if (urls == null) {
-            throw new IllegalArgumentException("member " + member + ": expected one of " + members.keySet());
+            throw new IllegalArgumentException("unknown member " + member + "; members are " + members.keySet());
         }
         return urls;
     }
@@ -158,20 +158,20 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     /** Returns etcd's {@code --initial-cluster} and {@code --initial-cluster-token} options for this cluster. */
     public List<String> etcdOptions() {
-        return List.of("--initial-cluster=" + named(MemberUrls::frontend), "--initial-cluster-token=" + TOKEN);
+        return List.of("--initial-cluster=" + formatUrls(MemberUrls::frontend), "--initial-cluster-token=" + TOKEN);
     }
 
     /**
      * Starts an {@code etcd} process for a member. The process is stopped after all tests in the class have run.
      *
-     * @param folder the directory for the member's data and its log, {@code NAME.log}. Reuse it to restart the member
+     * @param directory the directory for the member's data and its log, {@code NAME.log}. Reuse it to restart the member
      *     with its existing data
      * @param options additional etcd options, such as {@code --heartbeat-interval=500}
      * @return the process, which the test may kill
      * @throws IOException if {@code etcd} is not on the {@code PATH}
      */
-    public Process startEtcd(String member, Path folder, String... options) throws IOException {
-        return etcd.start(member, urls(member), folder, etcdOptions(), List.of(options));
+    public Process startEtcd(String member, Path directory, String... options) throws IOException {
+        return etcd.start(member, urls(member), directory, etcdOptions(), List.of(options));
     }
 
     /**
@@ -207,7 +207,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         JsonObject plan = new JsonObject();
         plan.addProperty("seed", seed);
         plan.add("rules", rules);
-        messages.forgetTypes();
+        messages.clearTypes();
         relay.addFaults(plan);
     }
 
@@ -218,7 +218,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
 
     /** Clears all faults. Messages that are already delayed are still delivered. */
     public void heal() {
-        messages.forgetTypes();
+        messages.clearTypes();
         relay.endFaults();
     }
 
@@ -238,16 +238,16 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
      */
     public String leaderOtherThan(String member) {
         long id = id(member).value();
-        return leader("another leader than " + member, sender -> sender != id);
+        return leader("a leader other than " + member, sender -> sender != id);
     }
 
-    private String leader(String what, LongPredicate wanted) {
-        long leader = awaited(what, () -> messages.awaitLeader(message -> wanted.test(message.getFrom()), LONGEST))
+    private String leader(String description, LongPredicate condition) {
+        long leader = awaitOrFail(description, () -> messages.awaitLeader(message -> condition.test(message.getFrom()), TIMEOUT))
                 .getFrom();
         return members.keySet().stream()
                 .filter(name -> id(name).value() == leader)
                 .findAny()
-                .orElseThrow(() -> new AssertionError("the leader is " + new MemberId(leader) + ", not a member"));
+                .orElseThrow(() -> new AssertionError("leader " + new MemberId(leader) + " is not a member"));
     }
 
     /**
@@ -257,21 +257,21 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
      * @throws AssertionError if no such message is observed within a minute
      */
     public Message awaitMessage(MessageType type) {
-        return awaited("a " + type, () -> messages.awaitType(type, LONGEST));
+        return awaitOrFail("a " + type, () -> messages.awaitType(type, TIMEOUT));
     }
 
-    private interface Waiting {
-        Optional<Message> end() throws InterruptedException;
+    private interface MessageWait {
+        Optional<Message> await() throws InterruptedException;
     }
 
-    private static Message awaited(String what, Waiting waiting) {
+    private static Message awaitOrFail(String description, MessageWait waiting) {
         try {
-            return waiting.end()
+            return waiting.await()
                     .orElseThrow(
-                            () -> new AssertionError("there is not " + what + " within " + LONGEST.toSeconds() + " s"));
+                            () -> new AssertionError("timed out after " + TIMEOUT.toSeconds() + " s waiting for " + description));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new AssertionError("interrupted while waiting for " + what, e);
+            throw new AssertionError("interrupted while waiting for " + description, e);
         }
     }
 
@@ -290,16 +290,16 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     public void afterEach(ExtensionContext context) {
         heal();
         SafetyReport safety = safety();
-        long found = safety.count() - violationsBefore;
+        long newViolations = safety.count() - violationsBefore;
         violationsBefore = safety.count();
-        String before = "-D" + SEED + "=" + seed + " makes the same faults. The last messages were:\n" + messages;
-        context.getExecutionException().ifPresent(failure -> failure.addSuppressed(new MessagesBeforeFailure(before)));
-        if (found > 0) {
-            throw new AssertionError(found + " violations of Raft's safety:\n"
+        String diagnostics = "Reproduce the faults with -D" + SEED + "=" + seed + ". Recent messages:\n" + messages;
+        context.getExecutionException().ifPresent(failure -> failure.addSuppressed(new MessagesBeforeFailure(diagnostics)));
+        if (newViolations > 0) {
+            throw new AssertionError("Raft safety violations (" + newViolations + "):\n"
                     + safety.violations().stream()
                             .map(SafetyViolation::toString)
                             .collect(Collectors.joining("\n"))
-                    + "\n" + before);
+                    + "\n" + diagnostics);
         }
     }
 
@@ -308,7 +308,7 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         etcd.stop();
         relay.close();
         if (!IO.delete(stateDir)) {
-            throw new IllegalStateException("the relay's directory " + stateDir + " cannot be deleted");
+            throw new IllegalStateException("cannot delete relay state directory " + stateDir);
         }
     }
 

@@ -19,63 +19,63 @@ import org.jspecify.annotations.Nullable;
 /** Records recent messages for failure reports, and lets tests wait for specific messages. Guarded by {@code this}. */
 final class RecentMessages {
     /** Enough to show an election while fitting on a few screens. */
-    private static final int MAX = 200;
+    private static final int MAX_MESSAGES = 200;
 
-    private final Deque<Seen> newest = new ArrayDeque<>();
-    private final Map<MessageType, Message> newestOfTypes = new EnumMap<>(MessageType.class);
-    private @Nullable Message newestOfLeader;
+    private final Deque<TimedMessage> recent = new ArrayDeque<>();
+    private final Map<MessageType, Message> latestByType = new EnumMap<>(MessageType.class);
+    private @Nullable Message latestFromLeader;
 
-    private record Seen(Instant time, Message message) {
+    private record TimedMessage(Instant time, Message message) {
         @Override
         public String toString() {
             return time + "  " + MessageText.line(message, message.getSerializedSize());
         }
     }
 
-    synchronized void saw(Message message) {
-        newest.add(new Seen(Instant.now(), message));
-        if (newest.size() > MAX) {
-            newest.remove();
+    synchronized void add(Message message) {
+        recent.add(new TimedMessage(Instant.now(), message));
+        if (recent.size() > MAX_MESSAGES) {
+            recent.remove();
         }
-        newestOfTypes.put(message.getType(), message);
-        boolean isLeaders = message.getType() == MessageType.MsgHeartbeat || message.getType() == MessageType.MsgApp;
-        Message known = newestOfLeader;
-        if (isLeaders && (known == null || message.getTerm() >= known.getTerm())) {
-            newestOfLeader = message;
+        latestByType.put(message.getType(), message);
+        boolean fromLeader = message.getType() == MessageType.MsgHeartbeat || message.getType() == MessageType.MsgApp;
+        Message known = latestFromLeader;
+        if (fromLeader && (known == null || message.getTerm() >= known.getTerm())) {
+            latestFromLeader = message;
         }
         notifyAll();
     }
 
     /** Makes {@link #awaitType} ignore all messages recorded so far. */
-    synchronized void forgetTypes() {
-        newestOfTypes.clear();
+    synchronized void clearTypes() {
+        latestByType.clear();
     }
 
     /** Waits for a message of the given type and returns the most recent one, or empty on timeout. */
-    Optional<Message> awaitType(MessageType type, Duration longest) throws InterruptedException {
-        return await(() -> Optional.ofNullable(newestOfTypes.get(type)), longest);
+    Optional<Message> awaitType(MessageType type, Duration timeout) throws InterruptedException {
+        return await(() -> Optional.ofNullable(latestByType.get(type)), timeout);
     }
 
     /** Waits until the latest leader message of the highest term matches the predicate. Returns empty on timeout. */
-    Optional<Message> awaitLeader(Predicate<Message> wanted, Duration longest) throws InterruptedException {
-        return await(() -> Optional.ofNullable(newestOfLeader).filter(wanted), longest);
+    Optional<Message> awaitLeader(Predicate<Message> condition, Duration timeout) throws InterruptedException {
+        return await(() -> Optional.ofNullable(latestFromLeader).filter(condition), timeout);
     }
 
-    private synchronized Optional<Message> await(Supplier<Optional<Message>> wanted, Duration longest)
+    private synchronized Optional<Message> await(Supplier<Optional<Message>> condition, Duration timeout)
             throws InterruptedException {
-        long end = System.nanoTime() + longest.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
-            Optional<Message> found = wanted.get();
-            long leftNanos = end - System.nanoTime();
-            if (found.isPresent() || leftNanos <= 0) {
+            Optional<Message> found = condition.get();
+            long remainingNanos = deadline - System.nanoTime();
+            if (found.isPresent() || remainingNanos <= 0) {
                 return found;
             }
-            TimeUnit.NANOSECONDS.timedWait(this, leftNanos);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }
     }
 
     @Override
     public synchronized String toString() {
-        return newest.stream().map(Seen::toString).collect(Collectors.joining("\n"));
+        return recent.stream().map(TimedMessage::toString).collect(Collectors.joining("\n"));
     }
 }

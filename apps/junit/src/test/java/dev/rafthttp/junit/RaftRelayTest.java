@@ -38,19 +38,19 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /** Tests the extension with two transports that send scripted messages instead of running Raft. */
 class RaftRelayTest {
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final RaftRelay RELAY = RaftRelay.between("a", "b");
-    private static final BlockingQueue<Message> COME_TO_B = new LinkedBlockingQueue<>();
+    private static final BlockingQueue<Message> RECEIVED_BY_B = new LinkedBlockingQueue<>();
     private static final RaftTransport A = RELAY.transport("a", new Node(new LinkedBlockingQueue<>()));
-    private static final RaftTransport B = RELAY.transport("b", new Node(COME_TO_B));
+    private static final RaftTransport B = RELAY.transport("b", new Node(RECEIVED_BY_B));
 
     /** Each test uses a new term, so that messages from earlier tests can be ignored. */
     private static long term;
 
-    private record Node(BlockingQueue<Message> come) implements RaftCallback {
+    private record Node(BlockingQueue<Message> received) implements RaftCallback {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
-            come.add(envelope.message());
+            received.add(envelope.message());
             return ACCEPTED;
         }
 
@@ -73,10 +73,10 @@ class RaftRelayTest {
 
     @BeforeAll
     static void start() {
-        RELAY.beforeAll(after(null));
+        RELAY.beforeAll(context(null));
         A.start();
         B.start();
-        await().atMost(LIMIT).until(() -> isAttached(A) && isAttached(B));
+        await().atMost(TIMEOUT).until(() -> isAttached(A) && isAttached(B));
     }
 
     /** Returns true once the message stream is attached. Until then, messages use the pipeline and may be reordered. */
@@ -91,12 +91,12 @@ class RaftRelayTest {
     static void stop() throws InterruptedException {
         A.close();
         B.close();
-        RELAY.afterAll(after(null));
+        RELAY.afterAll(context(null));
     }
 
     /** Returns the context of a finished test. A null failure means that the test passed. */
-    private static ExtensionContext after(@Nullable Throwable failure) {
-        return Stubs.of(ExtensionContext.class, (method, given) -> {
+    private static ExtensionContext context(@Nullable Throwable failure) {
+        return Stubs.of(ExtensionContext.class, (method, args) -> {
             assertThat(method).isEqualTo("getExecutionException");
             return Optional.ofNullable(failure);
         });
@@ -106,8 +106,8 @@ class RaftRelayTest {
      * Resends messages periodically until closed, as Raft would. Messages can be lost when a stream is replaced, which
      * often happens to the first stream on a busy machine.
      */
-    private static final class Repeated implements AutoCloseable {
-        private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final class PeriodicSender implements AutoCloseable {
+        private static final Duration INTERVAL = Duration.ofMillis(100);
 
         private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
@@ -121,7 +121,7 @@ class RaftRelayTest {
                             .build())
                     .toList();
             timer.scheduleWithFixedDelay(
-                    () -> sendIfOpen(sender, messages), 0, PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+                    () -> sendIfOpen(sender, messages), 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
 
         private synchronized void sendIfOpen(RaftTransport sender, List<Message> messages) {
@@ -140,7 +140,7 @@ class RaftRelayTest {
     /** Returns the type of the next message that b receives in the current term. */
     private static MessageType nextAtB() throws InterruptedException {
         while (true) {
-            Message next = Objects.requireNonNull(COME_TO_B.poll(LIMIT.toSeconds(), TimeUnit.SECONDS), "no message");
+            Message next = Objects.requireNonNull(RECEIVED_BY_B.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "timed out waiting for a message");
             if (next.getTerm() == term) {
                 return next.getType();
             }
@@ -154,11 +154,11 @@ class RaftRelayTest {
     }
 
     @Test
-    void shouldMakeAllFaultsUntilTheyEnd() throws InterruptedException {
+    void shouldApplyAllFaultsUntilHealed() throws InterruptedException {
         term++;
         RELAY.make(Fault.drop(MsgHeartbeatResp).from("a").to("b"));
         RELAY.make(Fault.drop(MsgVoteResp).from("a"), Fault.drop().from("b"));
-        try (Repeated messages = new Repeated()) {
+        try (PeriodicSender messages = new PeriodicSender()) {
             messages.send(A, "a", "b", MsgHeartbeatResp, MsgVoteResp, MsgAppResp);
             assertThat(nextAtB()).isEqualTo(MsgAppResp);
 
@@ -168,27 +168,27 @@ class RaftRelayTest {
     }
 
     @Test
-    void shouldFailATestOnceWhenAMemberVotesTwice() throws InterruptedException {
+    void shouldFailTestOnceWhenMemberVotesTwice() throws InterruptedException {
         term++;
-        try (Repeated votes = new Repeated()) {
+        try (PeriodicSender votes = new PeriodicSender()) {
             votes.send(A, "a", "b", MsgVote, MsgVoteResp);
-            await().atMost(LIMIT).until(() -> RELAY.safety().count() > 0);
+            await().atMost(TIMEOUT).until(() -> RELAY.safety().count() > 0);
             awaitAtB(MsgVote);
             awaitAtB(MsgVoteResp);
         }
 
-        assertThatThrownBy(() -> RELAY.afterEach(after(null)))
+        assertThatThrownBy(() -> RELAY.afterEach(context(null)))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageStartingWith("1 violations of Raft's safety:\nsingle-vote")
-                .hasMessageContaining("-Drafthttp.seed=1 makes the same faults")
-                .hasMessageFindingMatch("(?s)The last messages were:.* MsgVoteResp +term " + term);
-        RELAY.afterEach(after(null));
+                .hasMessageStartingWith("Raft safety violations (1):\nsingle-vote")
+                .hasMessageContaining("Reproduce the faults with -Drafthttp.seed=1")
+                .hasMessageFindingMatch("(?s)Recent messages:.* MsgVoteResp +term " + term);
+        RELAY.afterEach(context(null));
     }
 
     @Test
-    void shouldTellWhoLeadsAndWhatWasSent() throws InterruptedException {
+    void shouldReportLeaderAndRecentMessages() throws InterruptedException {
         term++;
-        try (Repeated heartbeats = new Repeated()) {
+        try (PeriodicSender heartbeats = new PeriodicSender()) {
             heartbeats.send(A, "a", "b", MsgHeartbeat);
             assertThat(RELAY.leader()).isEqualTo("a");
             assertThat(RELAY.awaitMessage(MsgHeartbeat).getTerm()).isEqualTo(term);
@@ -196,17 +196,17 @@ class RaftRelayTest {
         }
 
         term++;
-        try (Repeated heartbeats = new Repeated()) {
+        try (PeriodicSender heartbeats = new PeriodicSender()) {
             heartbeats.send(B, "b", "a", MsgHeartbeat);
             assertThat(RELAY.leaderOtherThan("a")).isEqualTo("b");
         }
         Exception failure = new IllegalStateException("the test failed");
-        RELAY.afterEach(after(failure));
+        RELAY.afterEach(context(failure));
         assertThat(failure.getSuppressed()).singleElement().asString().contains("-Drafthttp.seed=1", "MsgHeartbeat");
     }
 
     @Test
-    void shouldGiveEachMemberUrlsOfItsOwn() {
+    void shouldAssignDistinctUrlsToEachMember() {
         assertThat(RELAY.etcdOptions())
                 .contains("--initial-cluster=a=" + RELAY.frontend("a") + ",b=" + RELAY.frontend("b"));
         assertThat(RELAY.frontend("a"))
@@ -216,12 +216,12 @@ class RaftRelayTest {
                         RELAY.frontend("b"),
                         RELAY.target("b"),
                         RELAY.client("b"));
-        assertThatThrownBy(() -> RELAY.frontend("c")).hasMessage("member c: expected one of [a, b]");
+        assertThatThrownBy(() -> RELAY.frontend("c")).hasMessage("unknown member c; members are [a, b]");
         assertThatThrownBy(() -> RELAY.isolate("x")).hasMessageContaining("from \"x\"");
     }
 
     @Test
-    void shouldWriteFaultsAsTheApiTakesThem() {
+    void shouldSerializeFaultInApiFormat() {
         assertThat(Fault.delay(Duration.ofSeconds(2), MessageType.MsgApp)
                         .from("a")
                         .to("b")

@@ -23,7 +23,7 @@ class EtcdIT {
     }
 
     @Test
-    void shouldElectAnotherLeaderWhenNobodyHearsTheOldOne() {
+    void shouldElectNewLeaderWhenLeaderMessagesAreDropped() {
         String leader = RELAY.leader();
         RELAY.make(drop().from(leader));
 

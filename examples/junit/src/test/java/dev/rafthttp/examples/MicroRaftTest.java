@@ -39,7 +39,7 @@ class MicroRaftTest {
     }
 
     @Test
-    void shouldTakeWritesWhenTheLeaderIsIsolated() {
+    void shouldAcceptWritesWhenLeaderIsIsolated() {
         String leader = RELAY.leader();
         RELAY.isolate(leader);
 

@@ -45,7 +45,7 @@ final class BoundedLines extends FilterInputStream {
             }
             if (cost > maxBytes) {
                 throw new IOException(
-                        "line " + line + " would take more than " + maxBytes + " bytes of memory, half of the heap");
+                        "line " + line + " is too large: parsing it would exceed the memory limit of " + maxBytes + " bytes (half of the heap)");
             }
         }
         return read;

@@ -19,11 +19,10 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp check}: checks Raft safety properties in a trace recorded by {@code tap}. */
 @Command(
         name = "check",
-        description = "Check Raft's safety properties in messages recorded by tap. Prints each violation with the two"
-                + " messages that prove it.",
+        description = "Check Raft safety properties in a trace recorded by tap. Prints each violation with the two" + " conflicting messages.",
         exitCodeList = {
-            "0:No violation was found",
-            "1:A file cannot be read, or was not written by tap",
+            "0:No violations found",
+            "1:A file is unreadable or is not a valid trace",
             Commands.EXIT_2,
             "3:A safety property was violated"
         })
@@ -32,7 +31,7 @@ import picocli.CommandLine.Parameters;
         zcat trace.jsonl.gz | rafthttp check -
         """)
 public final class CheckCommand implements Callable<Integer> {
-    private static final int VIOLATED = 3;
+    private static final int EXIT_VIOLATION = 3;
 
     private final InputStream in;
     private final PrintStream out;
@@ -44,7 +43,7 @@ public final class CheckCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "FILE",
             arity = "1..*",
-            description = "Files written by tap --output; - is standard input.")
+            description = "Trace files written by tap --output, or - for standard input.")
     private List<String> files = List.of();
 
     public CheckCommand(InputStream in, PrintStream out, PrintStream err) {
@@ -67,12 +66,12 @@ public final class CheckCommand implements Callable<Integer> {
                 err.println("rafthttp check: cannot read " + e.getMessage());
                 return 1;
             } catch (IOException e) {
-                err.println("rafthttp check: " + file + ": " + e.getMessage());
+                err.println("rafthttp check: cannot read " + file + ": " + e.getMessage());
                 return 1;
             }
         }
-        SafetyReport found = checker.report();
-        out.println(found.count() + " violations of Raft's safety in " + found.messages() + " messages");
-        return found.count() == 0 ? 0 : VIOLATED;
+        SafetyReport report = checker.report();
+        out.println("messages checked: " + report.messages() + ", safety violations: " + report.count());
+        return report.count() == 0 ? 0 : EXIT_VIOLATION;
     }
 }

@@ -45,7 +45,7 @@ final class TraceReader {
                             StandardCharsets.UTF_8.encode(json.get("message").toString()));
                     messages.accept(Instant.parse(json.get("time").getAsString()), routed(json, message));
                 } else {
-                    throw new IOException("line " + number + ": expected time and message, or missed");
+                    throw new IOException("line " + number + ": expected the fields time and message, or the field missed");
                 }
             } catch (JsonParseException
                     | IllegalArgumentException
@@ -53,9 +53,9 @@ final class TraceReader {
                     | UnsupportedOperationException
                     | DateTimeException e) {
                 if (!(e instanceof JsonParseException) || !line.startsWith("{") || lines.readLine() != null) {
-                    throw new IOException("line " + number + " is not a line of tap --output or tap --json", e);
+                    throw new IOException("line " + number + " is not a valid trace record; record traces with tap --output", e);
                 }
-                gaps.accept("line " + number + " is incomplete: tap was killed, or is still writing");
+                gaps.accept("line " + number + " is truncated; ignoring it");
             }
         }
     }
@@ -67,7 +67,7 @@ final class TraceReader {
             return RoutedMessage.of(message);
         }
         if (!line.has("from") || !line.has("to")) {
-            throw new IllegalArgumentException("it has a group, but not the members from and to");
+            throw new IllegalArgumentException("group record is missing the from or to field");
         }
         return new RoutedMessage(
                 group,

@@ -17,6 +17,7 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
@@ -39,9 +40,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "decode",
         description =
-                "Print the messages of a captured stream or snapshot. Each line has the offset, sender, recipient,"
-                        + " type, term, index, entries, bytes and commit index.",
-        exitCodeList = {"0:Success", "1:The file cannot be read, or is corrupt", Commands.EXIT_2})
+                "Print the messages in a captured stream or snapshot. Each line shows the offset, sender," + " recipient, type, term, index, entries, bytes and commit index.",
+        exitCodeList = {"0:Success", "1:The file is unreadable or corrupt", Commands.EXIT_2})
 @Examples("""
         rafthttp decode --stream message body.bin
         rafthttp decode --stream msgappv2 --response response.bin request.bin
@@ -94,21 +94,21 @@ public final class DecodeCommand implements Callable<Integer> {
     @Option(
             names = EXTENSIONS,
             paramLabel = "LIST",
-            description = "The X-Rafthttp-Extensions of the stream's response, such as crc32c,zstd.")
+            description = "Value of the X-Rafthttp-Extensions response header, such as crc32c,zstd.")
     private @Nullable String extensions;
 
     @Option(
             names = RESPONSE,
             paramLabel = "FILE",
-            description = "Path to the captured response with its headers, instead of --extensions.")
+            description = "Path to the captured HTTP response, as an alternative to --extensions.")
     private @Nullable String response;
 
-    @Option(names = "--json", fallbackValue = "true", description = "Print each whole message as a line of JSON.")
+    @Option(names = "--json", fallbackValue = "true", description = "Print complete messages as JSON, one per line.")
     private boolean json;
 
     @Parameters(
             paramLabel = "FILE",
-            description = "The body, or one direction of an HTTP connection; - is standard input.")
+            description = "A raw body or one direction of an HTTP connection, or - for standard input.")
     private String capture = "";
 
     public DecodeCommand(InputStream in, PrintStream out, PrintStream err) {
@@ -125,14 +125,14 @@ public final class DecodeCommand implements Callable<Integer> {
         if (!List.of(MSGAPP, MESSAGE, SNAPSHOT).contains(stream)) {
             throw OptionException.invalid(STREAM, stream, "msgappv2, message or snapshot");
         }
-        List<String> given = givenExtensions();
+        List<String> configured = configuredExtensions();
         PrintWriter text = new PrintWriter(out, false, StandardCharsets.UTF_8);
         try (InputStream file = open(capture)) {
             HttpCapture body = new HttpCapture(file);
             if (!body.nextStream()) {
-                throw new IOException("none of its HTTP messages is a stream or a snapshot");
+                throw new IOException("no stream or snapshot found in the capture");
             }
-            try (CaptureDecoder decoder = decoder(body, given, new FramePrinter(text, json, writer, reader))) {
+            try (CaptureDecoder decoder = decoder(body, configured, new FramePrinter(text, json, writer, reader))) {
                 for (ByteBuffer bytes = body.read(); bytes != null; bytes = body.read()) {
                     decoder.decode(bytes);
                     if (text.checkError()) {
@@ -145,36 +145,35 @@ public final class DecodeCommand implements Callable<Integer> {
             return 0;
         } catch (IOException | CorruptFrameException | FrameTooLargeException e) {
             text.flush();
-            err.println("rafthttp decode: " + capture + ": " + reason(e));
+            err.println("rafthttp decode: cannot decode " + capture + ": " + reason(e));
             return 1;
         } finally {
             text.flush();
         }
     }
 
-    private List<String> givenExtensions() {
+    private List<String> configuredExtensions() {
         if (extensions == null && response == null) {
             return List.of();
         }
         if (SNAPSHOT.equals(stream)) {
-            throw OptionException.invalid(
-                    STREAM, stream, "msgappv2 or message, with " + EXTENSIONS + " or " + RESPONSE);
+            throw OptionException.because(STREAM, stream, "cannot be combined with " + EXTENSIONS + " or " + RESPONSE);
         }
         if (extensions == null) {
-            return pickedBy(String.valueOf(response));
+            return readNegotiatedExtensions(String.valueOf(response));
         }
         if (response != null) {
-            throw OptionException.invalid(RESPONSE, response, "either this option or " + EXTENSIONS);
+            throw OptionException.because(RESPONSE, response, "cannot be combined with " + EXTENSIONS);
         }
         List<String> tokens = List.of(StringUtil.csvSplit(extensions.toLowerCase(Locale.ROOT)));
         if (!TOKENS.containsAll(tokens)) {
-            throw OptionException.invalid(EXTENSIONS, extensions, "some of " + String.join(", ", TOKENS));
+            throw OptionException.invalid(EXTENSIONS, extensions, "one or more of " + String.join(", ", TOKENS));
         }
         return tokens;
     }
 
-    private List<String> pickedBy(String name) {
-        String expected = "a file that begins with the headers of an HTTP response";
+    private List<String> readNegotiatedExtensions(String name) {
+        
         try (InputStream file = Files.newInputStream(Path.of(name))) {
             HttpCapture http = new HttpCapture(file);
             if (http.isResponse()) {
@@ -185,9 +184,9 @@ public final class DecodeCommand implements Callable<Integer> {
                 }
                 return List.of();
             }
-            throw OptionException.invalid(RESPONSE, name, expected);
+            throw OptionException.because(RESPONSE, name, "file does not start with an HTTP response");
         } catch (IOException | InvalidPathException e) {
-            throw OptionException.invalid(RESPONSE, name, expected + ", but it " + reason(e));
+            throw OptionException.because(RESPONSE, name, "cannot read file: " + reason(e));
         }
     }
 
@@ -196,8 +195,7 @@ public final class DecodeCommand implements Callable<Integer> {
             return CaptureDecoder.ofSnapshot(printer);
         }
         if (extensions == null && response == null && !Collections.disjoint(body.extensions(), BLOCK_TOKENS)) {
-            throw new IOException("its request offers checksums or compression, and only the response says which"
-                    + " are in use: give " + RESPONSE + " or " + EXTENSIONS);
+            throw new IOException("the negotiated extensions are unknown; specify " + RESPONSE + " or " + EXTENSIONS);
         }
         List<String> tokens = new ArrayList<>(selected);
         if (body.extensions().contains(GROUPS)) {
@@ -219,9 +217,9 @@ public final class DecodeCommand implements Callable<Integer> {
 
     private static String reason(Exception e) {
         if (e instanceof NoSuchFileException) {
-            return "cannot be read: there is no such file";
+            return "no such file";
         }
-        return e instanceof IOException ? "cannot be read: " + e.getMessage() : String.valueOf(e.getMessage());
+        return e instanceof AccessDeniedException ? "permission denied" : String.valueOf(e.getMessage());
     }
 
     private InputStream open(String name) throws IOException {

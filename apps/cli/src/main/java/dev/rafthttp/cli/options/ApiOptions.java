@@ -32,7 +32,7 @@ public class ApiOptions {
                     + " host other than loopback requires --node-token-file.")
     private @Nullable URI listen;
 
-    @Option(names = TOKEN_FILE, paramLabel = "FILE", description = "Path to the bearer token that requests must carry.")
+    @Option(names = TOKEN_FILE, paramLabel = "FILE", description = "Path to the bearer token that clients must present.")
     private @Nullable TokenFile token;
 
     @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to the API's TLS certificate, in PEM.")
@@ -46,13 +46,10 @@ public class ApiOptions {
         URI url = Objects.requireNonNull(listen);
         if (url.getScheme().equals(SidecarAddress.UNIX)) {
             if (!ApiServer.takesSocket(Path.of(url.getPath()).resolveSibling(""))) {
-                throw OptionException.invalid(
-                        LISTEN_NODE,
-                        url,
-                        "an existing directory whose path has at most " + ApiServer.MAX_UNIX_FOLDER_BYTES + " bytes");
+                throw OptionException.because(LISTEN_NODE, url, "the socket directory must exist and its path must not exceed " + ApiServer.MAX_UNIX_FOLDER_BYTES + " bytes");
             }
         } else if (token == null && !HttpUrl.isLoopback(url)) {
-            throw OptionException.invalid(LISTEN_NODE, url, "a loopback address, or " + TOKEN_FILE + " to protect it");
+            throw OptionException.because(LISTEN_NODE, url, "a non-loopback address requires " + TOKEN_FILE);
         }
         return new ApiSettings(
                 url, Optional.ofNullable(token), tls(url.getScheme().equals("https")));
@@ -61,8 +58,8 @@ public class ApiOptions {
     private Optional<PeerTls> tls(boolean isHttps) {
         OptionException.requires(CERT_FILE, certFile != null, KEY_FILE, keyFile != null);
         OptionException.requires(KEY_FILE, keyFile != null, CERT_FILE, certFile != null);
-        OptionException.requires(CERT_FILE, certFile != null, "https in " + LISTEN_NODE, isHttps);
-        OptionException.requires("https in " + LISTEN_NODE, isHttps, CERT_FILE, certFile != null);
+        OptionException.requires(CERT_FILE, certFile != null, "an https " + LISTEN_NODE, isHttps);
+        OptionException.requires("an https " + LISTEN_NODE, isHttps, CERT_FILE, certFile != null);
         if (certFile == null || keyFile == null) {
             return Optional.empty();
         }

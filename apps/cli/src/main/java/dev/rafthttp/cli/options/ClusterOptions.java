@@ -24,7 +24,7 @@ public class ClusterOptions {
             names = "--initial-cluster-token",
             paramLabel = "TOKEN",
             defaultValue = "etcd-cluster",
-            description = "Token from which, with the peer URLs, the member and cluster IDs are derived.")
+            description = "Cluster token, used with the peer URLs to derive the member and cluster IDs.")
     private String token = "";
 
     /** Returns the member IDs by name, derived with etcd's algorithm. */
@@ -34,7 +34,7 @@ public class ClusterOptions {
         initialCluster.byName().forEach((name, urls) -> {
             for (URI url : urls) {
                 if (!seen.add(url)) {
-                    throw OptionException.because(INITIAL_CLUSTER, name + "=" + url, "this URL is listed twice");
+                    throw OptionException.because(INITIAL_CLUSTER, name + "=" + url, "duplicate URL");
                 }
             }
             ids.put(name, ClusterIdentity.memberId(urls, token));
@@ -45,8 +45,7 @@ public class ClusterOptions {
     /** Throws {@link OptionException} if the name is not listed in {@code --initial-cluster}. */
     public final void checkName(String option, String name) {
         if (!initialCluster.names().contains(name)) {
-            throw OptionException.invalid(
-                    option, name, "a name in " + INITIAL_CLUSTER + ": " + String.join(", ", initialCluster.names()));
+            throw OptionException.because(option, name, "unknown member; " + INITIAL_CLUSTER + " lists " + String.join(", ", initialCluster.names()));
         }
     }
 }

@@ -32,7 +32,7 @@ public final class Commands {
 
     // Exit status descriptions shared by several commands.
     public static final String EXIT_0 = "0:Clean shutdown";
-    public static final String EXIT_1 = "1:Cannot run, for example because a port is in use";
+    public static final String EXIT_1 = "1:Failed to run, for example because a port is in use";
     public static final String EXIT_2 = "2:Invalid option";
     public static final String EXIT_3 = "3:Fatal error, such as running out of memory";
 
@@ -45,9 +45,9 @@ public final class Commands {
      */
     public static int run(
             String[] args, Map<String, String> environment, PrintStream out, PrintStream err, List<?> commands) {
-        List<String> words = withoutAliases(List.of(args));
+        List<String> words = expandAliases(List.of(args));
         CommandLine root = tree(commands, words);
-        CommandLine command = named(root, words);
+        CommandLine command = selectedCommand(root, words);
         String prefix = command.getCommandSpec().qualifiedName() + ": ";
         try {
             return execute(root, words, environment, out, warning -> err.println(prefix + "warning: " + warning));
@@ -57,7 +57,7 @@ public final class Commands {
             err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
             return CommandLine.ExitCode.USAGE;
         } catch (ParameterException e) {
-            err.println(prefix + Terminal.oneLine(explain(e)));
+            err.println(prefix + Terminal.oneLine(describe(e)));
             return CommandLine.ExitCode.USAGE;
         } catch (OptionException e) {
             err.println(prefix + Terminal.oneLine(String.valueOf(e.getMessage())));
@@ -66,7 +66,7 @@ public final class Commands {
             err.println(prefix + Terminal.oneLine(String.valueOf(e.getMessage())));
             return CommandLine.ExitCode.SOFTWARE;
         } catch (Exception e) {
-            err.println(prefix + Terminal.oneLine(causes(e)));
+            err.println(prefix + "command failed: " + Terminal.oneLine(causes(e)));
             return CommandLine.ExitCode.SOFTWARE;
         }
     }
@@ -78,11 +78,11 @@ public final class Commands {
             PrintStream out,
             Consumer<String> warnings)
             throws Exception {
-        CommandLine command = named(root, words);
+        CommandLine command = selectedCommand(root, words);
         CommandSpec spec = command.getCommandSpec();
         // Help must work even if the environment or the config file is invalid.
-        boolean onlyPrints = words.stream().anyMatch(word -> word.matches("-h|--help|--version"));
-        Settings settings = onlyPrints ? Settings.of(List.of(), Map.of()) : Settings.of(words, environment);
+        boolean helpOrVersion = words.stream().anyMatch(word -> word.matches("-h|--help|--version"));
+        Settings settings = helpOrVersion ? Settings.of(List.of(), Map.of()) : Settings.of(words, environment);
         root.setDefaultValueProvider(settings).parseArgs(words.toArray(String[]::new));
         if (command.isVersionHelpRequested()) {
             out.println("rafthttp " + Version.text());
@@ -94,13 +94,13 @@ public final class Commands {
         }
         if (!(spec.userObject() instanceof Callable<?> callable)) {
             throw OptionException.missing(
-                    "COMMAND", "one of " + String.join(", ", spec.subcommands().keySet()));
+                    "COMMAND", "specify one of " + String.join(", ", spec.subcommands().keySet()));
         }
         settings.check(spec, warnings);
         try {
             return (Integer) callable.call();
         } catch (Exception e) {
-            LOG.debug("the command failed", e);
+            LOG.debug("command failed", e);
             throw e;
         } finally {
             Logs.close();
@@ -108,7 +108,7 @@ public final class Commands {
     }
 
     /** Turns {@code help COMMAND} into {@code COMMAND --help}, and {@code version} into {@code --version}. */
-    private static List<String> withoutAliases(List<String> words) {
+    private static List<String> expandAliases(List<String> words) {
         if (words.isEmpty() || words.get(0).equals("help")) {
             return Stream.concat(
                             words.stream().filter(word -> !word.matches("help|version|-h|--help")), Stream.of("--help"))
@@ -118,7 +118,7 @@ public final class Commands {
     }
 
     /** Returns the subcommand named by the first argument, or the root command if there is none. */
-    private static CommandLine named(CommandLine root, List<String> words) {
+    private static CommandLine selectedCommand(CommandLine root, List<String> words) {
         return root.getSubcommands().getOrDefault(words.get(0), root);
     }
 
@@ -130,18 +130,18 @@ public final class Commands {
      */
     public static CommandLine tree(List<?> commands, List<String> words) {
         CommandSpec spec = CommandSpec.create().name("rafthttp");
-        spec.usageMessage().description("Carry Raft messages over HTTP in etcd's wire format.");
+        spec.usageMessage().description("Raft transport over HTTP, compatible with etcd's wire format.");
         CommandLine root = withHelp(new CommandLine(spec));
-        List<?> named = commands.stream()
+        List<?> selected = commands.stream()
                 .filter(each -> words.indexOf(nameOf(each)) == 0)
                 .toList();
-        for (Object each : named.isEmpty() ? commands : named) {
+        for (Object each : selected.isEmpty() ? commands : selected) {
             CommandLine command = new CommandLine(each);
             command.getCommandSpec()
                     .addOption(OptionSpec.builder(ConfigFile.OPTION)
                             .type(String.class)
                             .paramLabel("FILE")
-                            .description("Path to a YAML file whose keys are options without their dashes.")
+                            .description("Path to a YAML config file. Keys are option names without the dashes.")
                             .build());
             root.addSubcommand(withHelp(command));
         }
@@ -168,7 +168,7 @@ public final class Commands {
     }
 
     /** Formats a parse error. Converter failures use the same format as {@link OptionException}. */
-    private static String explain(ParameterException failure) {
+    private static String describe(ParameterException failure) {
         ArgSpec argument = failure.getArgSpec();
         if (argument == null
                 || failure.getValue() == null

@@ -16,14 +16,14 @@ import picocli.CommandLine.Parameters;
         description = "Print a shell completion script.",
         exitCodeList = {"0:Success", Commands.EXIT_2})
 @Examples("""
-        # For the current shell. Add it to ~/.bashrc or ~/.zshrc for all.
+        # Enable completion in this shell. Add the line to ~/.bashrc or ~/.zshrc to make it permanent.
         source <(rafthttp completion bash)
         """)
 public final class CompletionCommand implements Callable<Integer> {
     private final PrintStream out;
     private final Supplier<List<?>> commands;
 
-    @Parameters(paramLabel = "SHELL", description = "bash or zsh.")
+    @Parameters(paramLabel = "SHELL", description = "Target shell: bash or zsh.")
     private String shell = "";
 
     /** @param commands supplies the commands to generate completions for */

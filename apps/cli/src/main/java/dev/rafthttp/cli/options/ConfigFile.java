@@ -88,7 +88,7 @@ final class ConfigFile {
 
     private void add(Node keyNode, Node valueNode) {
         if (!(keyNode instanceof ScalarNode scalar)) {
-            throw error(keyNode, "expected the name of an option");
+            throw error(keyNode, "expected an option name");
         }
         String key = scalar.getValue();
         if (keys.putIfAbsent(key, keyNode) != null) {
@@ -112,7 +112,7 @@ final class ConfigFile {
     void checkKeys(Set<String> known) {
         keys.forEach((key, node) -> {
             if (!known.contains(key)) {
-                throw error(node, PeerUrls.redact(key) + " is not an option of this command");
+                throw error(node, "unknown option " + PeerUrls.redact(key));
             }
         });
     }

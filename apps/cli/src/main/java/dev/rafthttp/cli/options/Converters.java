@@ -47,7 +47,7 @@ public final class Converters {
                 .registerConverter(ServerVersion.class, text -> parse(text, ServerVersion::parse, "MAJOR.MINOR.PATCH"))
                 .registerConverter(TlsVersion.class, text -> parse(text, TlsVersion::parse, "TLS1.2 or TLS1.3"))
                 .registerConverter(
-                        MessageType.class, text -> parse(text, MessageType::valueOf, "a type such as MsgApp"))
+                        MessageType.class, text -> parse(text, MessageType::valueOf, "a message type such as MsgApp"))
                 .registerConverter(TokenFile.class, text -> read(text, TokenFile::read))
                 .registerConverter(TrustedCa.class, text -> read(text, TrustedCa::read))
                 .registerConverter(Dialect.class, choice(Dialect.values()))
@@ -118,12 +118,12 @@ public final class Converters {
         public Long convert(String text) {
             Matcher size = SIZE.matcher(text.strip());
             if (!size.matches()) {
-                throw new IllegalArgumentException("expected bytes, or a whole number with KiB, MiB, GiB or TiB");
+                throw new IllegalArgumentException("expected an integer with an optional unit: KiB, MiB, GiB or TiB");
             }
             long number = Long.parseLong(size.group(1));
             int shift = 10 * UNITS.indexOf(size.group(2));
             if (number > Long.MAX_VALUE >> shift) {
-                throw new IllegalArgumentException("expected at most " + Long.MAX_VALUE + " bytes");
+                throw new IllegalArgumentException("size exceeds the maximum of " + Long.MAX_VALUE + " bytes");
             }
             return number << shift;
         }

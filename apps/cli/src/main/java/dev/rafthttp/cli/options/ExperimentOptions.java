@@ -10,7 +10,7 @@ public final class ExperimentOptions {
             names = Experiment.CHECK_SAFETY,
             arity = "0..1",
             fallbackValue = "true",
-            description = "Check Raft's safety properties in the messages that pass.")
+            description = "Check Raft safety properties on all forwarded messages.")
     private boolean checkSafety;
 
     @Option(

@@ -15,7 +15,7 @@ public final class Listeners {
     public void add(String option, URI url) {
         options.forEach((other, otherOption) -> {
             if (url.getRawAuthority() != null && url.getRawAuthority().equals(other.getRawAuthority())) {
-                throw OptionException.because(option, url, "this address is already used by " + otherOption);
+                throw OptionException.because(option, url, "address is already used by " + otherOption);
             }
         });
         options.put(url, option);
@@ -35,7 +35,7 @@ public final class Listeners {
         options.forEach((listener, listenerOption) -> {
             if (LocalAddresses.reaches(url, listener)) {
                 throw OptionException.because(
-                        option, url, "this process itself listens there, on " + listener + " of " + listenerOption);
+                        option, url, "points back to this process, which listens on " + listener + " (" + listenerOption + ")");
             }
         });
     }

@@ -10,14 +10,14 @@ public final class LogOptions {
             names = "--log-level",
             paramLabel = "LEVEL",
             defaultValue = "info",
-            description = "Only log messages of this severity or above: trace, debug, info, warn or error.")
+            description = "Minimum log level: trace, debug, info, warn or error.")
     private Logs.Threshold level = Logs.Threshold.INFO;
 
     @Option(
             names = "--log-format",
             paramLabel = "FORMAT",
             defaultValue = "text",
-            description = "Format of the log on standard error: text or json.")
+            description = "Log format: text or json. Logs are written to standard error.")
     private Logs.Format format = Logs.Format.TEXT;
 
     /** Configures logging for the process. */

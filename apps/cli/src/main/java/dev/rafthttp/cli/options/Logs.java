@@ -68,7 +68,7 @@ public final class Logs {
         async.addFilter(new JettyWarnings(System::nanoTime));
         async.addAppender(stderr(context, format));
         async.start();
-        use(context, async, level);
+        install(context, async, level);
     }
 
     /** Flushes queued lines for up to two seconds and stops logging. Call this before the process exits. */
@@ -91,23 +91,23 @@ public final class Logs {
         return console;
     }
 
-    private static void use(LoggerContext context, Appender<ILoggingEvent> appender, Level level) {
+    private static void install(LoggerContext context, Appender<ILoggingEvent> appender, Level level) {
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.detachAndStopAllAppenders();
         root.addAppender(appender);
         root.setLevel(level);
-        context.getLogger("org.eclipse.jetty").setLevel(ofJetty(level));
+        context.getLogger("org.eclipse.jetty").setLevel(jettyLevel(level));
     }
 
     /**
      * Returns the level for Jetty's loggers, which is WARN or higher unless tracing. Jetty logs component lifecycle
      * events at INFO and every I/O operation at DEBUG.
      */
-    private static Level ofJetty(Level chosen) {
-        if (chosen.equals(Level.TRACE)) {
+    private static Level jettyLevel(Level level) {
+        if (level.equals(Level.TRACE)) {
             return Level.TRACE;
         }
-        return chosen.isGreaterOrEqual(Level.WARN) ? chosen : Level.WARN;
+        return level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN;
     }
 
     /**
@@ -121,7 +121,7 @@ public final class Logs {
         public ExecutionStatus configure(LoggerContext context) {
             boolean hasOwnFile = super.configure(context) == ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
             if (!hasOwnFile) {
-                use(context, stderr(context, Format.TEXT), Level.WARN);
+                install(context, stderr(context, Format.TEXT), Level.WARN);
             }
             return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
         }
@@ -129,14 +129,14 @@ public final class Logs {
 
     /** Creates and starts an encoder for the given format. */
     static Encoder<ILoggingEvent> encoder(LoggerContext context, Format format) {
-        Encoder<ILoggingEvent> encoder = format == Format.JSON ? objects() : text();
+        Encoder<ILoggingEvent> encoder = format == Format.JSON ? json() : text();
         encoder.setContext(context);
         encoder.start();
         return encoder;
     }
 
-    private static Encoder<ILoggingEvent> objects() {
-        JsonEncoder encoder = new AsciiControls();
+    private static Encoder<ILoggingEvent> json() {
+        JsonEncoder encoder = new EscapingJsonEncoder();
         encoder.setWithFormattedMessage(true);
         encoder.setWithMessage(false);
         encoder.setWithArguments(false);
@@ -155,7 +155,7 @@ public final class Logs {
      * A JSON encoder that also escapes U+007F to U+009F. JSON allows these characters, but terminals may interpret
      * them.
      */
-    private static final class AsciiControls extends JsonEncoder {
+    private static final class EscapingJsonEncoder extends JsonEncoder {
         private static final Pattern C1 = Pattern.compile("[\\x7f-\\x9f]");
 
         @Override

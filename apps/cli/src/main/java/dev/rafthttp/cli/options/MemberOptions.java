@@ -15,10 +15,10 @@ public class MemberOptions extends ClusterOptions {
     /** Returns this member's ID, derived with etcd's algorithm. */
     public final MemberId derivedId() {
         if (initialCluster.isEmpty()) {
-            throw OptionException.missing(INITIAL_CLUSTER, "NAME=URL of every member");
+            throw OptionException.missing(INITIAL_CLUSTER, "specify NAME=URL for every member");
         }
         if (name == null) {
-            throw OptionException.missing(NAME, "a name in " + INITIAL_CLUSTER);
+            throw OptionException.missing(NAME, "specify this member's name in " + INITIAL_CLUSTER);
         }
         checkName(NAME, name);
         return Objects.requireNonNull(derivedIds().get(name));

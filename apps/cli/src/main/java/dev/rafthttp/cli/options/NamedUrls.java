@@ -21,7 +21,7 @@ public record NamedUrls(Map<String, List<URI>> byName) {
     static NamedUrls parse(String text) {
         if (text.contains("@")) {
             // Check this first: the errors below quote parts of the text and could leak a password.
-            throw new IllegalArgumentException("expected URLs without user information");
+            throw new IllegalArgumentException("URLs must not contain user information");
         }
         Map<String, List<URI>> urls = new LinkedHashMap<>();
         String name = "";

@@ -35,8 +35,8 @@ public final class OptionException extends RuntimeException {
     }
 
     /** Returns an exception for a missing required option. */
-    public static OptionException missing(String option, String expected) {
-        return new OptionException(option + " is missing: expected " + expected);
+    public static OptionException missing(String option, String remedy) {
+        return new OptionException("missing " + option + ": " + remedy);
     }
 
     /** Throws if {@code option} is set and {@code other} is not. */

@@ -36,7 +36,7 @@ public final class PeerTlsOptions {
     @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to this member's TLS certificate, in PEM.")
     private @Nullable Path certFile;
 
-    @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to its unencrypted private key, in PEM.")
+    @Option(names = KEY_FILE, paramLabel = "FILE", description = "Path to this member's unencrypted TLS key, in PEM.")
     private @Nullable Path keyFile;
 
     @Option(
@@ -56,22 +56,21 @@ public final class PeerTlsOptions {
             names = ALLOWED_CN,
             paramLabel = "CN,...",
             split = "\\s*,\\s*",
-            description = "Common names that a peer certificate may have. Default: any.")
+            description = "Allowed common names for peer certificates. Default: any.")
     private @Nullable List<String> allowedCns;
 
     @Option(
             names = ALLOWED_HOSTNAME,
             paramLabel = "HOST,...",
             split = "\\s*,\\s*",
-            description = "Hosts or IP addresses, of which a peer certificate must have one as a SAN. Default: any.")
+            description = "Allowed hostnames or IP addresses, matched against peer certificate SANs. Default: any.")
     private @Nullable List<String> allowedHostnames;
 
     @Option(
             names = MEMBER_NAME,
             paramLabel = "TEMPLATE,...",
             split = "\\s*,\\s*",
-            description = "Name that binds a certificate to a member: a host, a URI or CN=..., containing {name},"
-                    + " {id} or {host}. 'any' lets every certificate act as every member. Default: {host}.")
+            description = "Name template that binds a certificate to a member: a host, URI or CN=... containing" + " {name}, {id} or {host}. Use 'any' to disable the binding. Default: {host}.")
     private @Nullable List<String> memberNames;
 
     @Option(names = CRL_FILE, paramLabel = "FILE", description = "Path to certificate revocation lists, in PEM or DER.")
@@ -128,22 +127,20 @@ public final class PeerTlsOptions {
      * URL has http instead of https.
      */
     private void checkListeners(Map<String, List<URI>> listeners, List<URI> dialed) {
-        boolean onlyDials = !clientCertAuth
+        boolean outboundOnly = !clientCertAuth
                 && !arePlain(dialed)
                 && listeners.values().stream().allMatch(PeerTlsOptions::arePlain);
-        boolean expectsHttps = certFile != null && !onlyDials;
+        boolean expectsHttps = certFile != null && !outboundOnly;
         requires(CRL_FILE, crlFile != null && expectsHttps, CLIENT_CERT_AUTH, clientCertAuth);
-        String expected = expectsHttps
-                ? "https, because " + (clientCertAuth ? CLIENT_CERT_AUTH : CERT_FILE) + " is set"
-                : "http, or " + CERT_FILE + " and " + KEY_FILE;
-        listeners.forEach((option, urls) -> checkScheme(option, urls, expectsHttps ? "https" : "http", expected));
+        String reason = expectsHttps ? "scheme must be https when " + (clientCertAuth ? CLIENT_CERT_AUTH : CERT_FILE) + " is set" : "https requires " + CERT_FILE + " and " + KEY_FILE;
+        listeners.forEach((option, urls) -> checkScheme(option, urls, expectsHttps ? "https" : "http", reason));
     }
 
     /** Throws {@link OptionException} if any URL does not use the given scheme. */
-    public static void checkScheme(String option, List<URI> urls, String scheme, String expected) {
+    public static void checkScheme(String option, List<URI> urls, String scheme, String reason) {
         for (URI url : urls) {
             if (!url.getScheme().equals(scheme)) {
-                throw OptionException.invalid(option, url, expected);
+                throw OptionException.because(option, url, reason);
             }
         }
     }
@@ -179,7 +176,7 @@ public final class PeerTlsOptions {
     private static <T> T from(String option, List<String> values, Function<List<String>, T> factory) {
         // A value of only commas yields an empty list, which must not be treated as "allow all".
         if (values.isEmpty()) {
-            throw OptionException.missing("a value of " + option, "one or more, separated by commas");
+            throw OptionException.missing("value for " + option, "specify one or more comma-separated values");
         }
         try {
             return factory.apply(values);

@@ -32,7 +32,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
     public final Integer call() throws InterruptedException {
         Listeners listeners = new Listeners();
         Service service = create(listeners);
-        Shutdown.allow(service.grace());
+        Shutdown.setGracePeriod(service.grace());
         try (service) {
             service.start();
             Systemd.notifyReady();
@@ -49,7 +49,7 @@ public abstract class ServiceCommand implements Callable<Integer> {
      */
     private static void drain(Service service) throws InterruptedException {
         LOG.info(
-                "shutting down when the node has detached, in {} ms at the latest; a second signal exits at once",
+                "shutting down; waiting up to {} ms for the node to detach (signal again to exit immediately)",
                 service.grace().toMillis());
         long deadline = System.nanoTime() + service.grace().toNanos();
         service.drain();

@@ -66,7 +66,7 @@ final class Settings implements IDefaultValueProvider {
                     && !known.contains(name)
                     && !OTHER_VARIABLES.contains(name)) {
                 warnings.accept(
-                        "ignoring the environment variable " + name + ", which is not an option of this command");
+                        "ignoring unrecognized environment variable " + name);
             }
         });
     }

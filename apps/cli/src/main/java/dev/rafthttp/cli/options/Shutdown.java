@@ -25,7 +25,7 @@ public final class Shutdown {
     private Shutdown() {}
 
     /** Sets the shutdown deadline. A service may use its grace period twice: once to drain and once to close. */
-    static void allow(Duration grace) {
+    static void setGracePeriod(Duration grace) {
         deadline = grace.multipliedBy(2).plus(MARGIN);
     }
 
@@ -37,11 +37,11 @@ public final class Shutdown {
      * @param status completes with the command's exit status
      */
     public static void onSignal(Runnable stop, CompletableFuture<Integer> status) {
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> endInOrder(stop, status), "shutdown"));
-        AtomicBoolean signalled = new AtomicBoolean();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> shutDownGracefully(stop, status), "shutdown"));
+        AtomicBoolean signaled = new AtomicBoolean();
         Map.of("INT", 130, "TERM", 143)
                 .forEach((signal, conventionalStatus) -> handle(signal, () -> {
-                    if (signalled.getAndSet(true)) {
+                    if (signaled.getAndSet(true)) {
                         Runtime.getRuntime().halt(conventionalStatus);
                     }
                     System.exit(conventionalStatus);
@@ -67,17 +67,17 @@ public final class Shutdown {
             signal.getMethod("handle", signal, handler)
                     .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
         } catch (ReflectiveOperationException e) {
-            LOG.warn("this JVM lets no handler see SIG{}, so a second signal will not end the process", name, e);
+            LOG.warn("cannot install a SIG{} handler; a second signal will not force an exit", name, e);
         }
     }
 
-    private static void endInOrder(Runnable stop, CompletableFuture<Integer> status) {
+    private static void shutDownGracefully(Runnable stop, CompletableFuture<Integer> status) {
         int exit = CommandLine.ExitCode.SOFTWARE;
         try {
             stop.run();
             exit = status.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException | InterruptedException e) {
-            LOG.error("the command has not stopped within {}; the process ends anyway", deadline);
+            LOG.error("shutdown timed out after {} ms; forcing exit", deadline.toMillis());
             Logs.close();
         } finally {
             Runtime.getRuntime().halt(exit);

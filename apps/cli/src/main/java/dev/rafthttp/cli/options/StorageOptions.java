@@ -14,8 +14,7 @@ public class StorageOptions {
     @Option(
             names = Directories.STATE_DIR,
             paramLabel = "DIR",
-            description = "Directory for changes made through the API. Default: ./ID.rafthttp/state for a sidecar,"
-                    + " ./ID.rafthttp/relay for a relay.")
+            description = "Directory in which API changes are persisted. Default: ./ID.rafthttp/state for a sidecar," + " ./ID.rafthttp/relay for a relay.")
     private @Nullable Path stateDir;
 
     @Option(

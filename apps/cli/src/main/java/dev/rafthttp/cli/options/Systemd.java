@@ -24,10 +24,10 @@ final class Systemd {
                     .start()
                     .waitFor();
             if (status != 0) {
-                throw new IOException("systemd-notify ended with status " + status);
+                throw new IOException("systemd-notify exited with status " + status);
             }
         } catch (IOException e) {
-            LOG.warn("systemd was not told that the command is ready: {}", e.getMessage());
+            LOG.warn("failed to notify systemd of readiness: {}", e.getMessage());
         }
     }
 }

@@ -41,7 +41,7 @@ public final class TransportOptions {
             names = COMPRESSION,
             paramLabel = "CODEC",
             defaultValue = "none",
-            description = "Compression of streams and snapshots: none or zstd. Used if both ends enable it."
+            description = "Compression for streams and snapshots: none or zstd. Used if both ends enable it."
                     + " Compressed sizes can leak information, even with TLS.")
     public Codec compression = Codec.NONE;
 
@@ -57,7 +57,7 @@ public final class TransportOptions {
             names = PROXY_URL,
             paramLabel = "URL",
             converter = Converters.AnyUrl.class,
-            description = "Forward proxy through which peers are reached with CONNECT, as"
+            description = "HTTP CONNECT proxy for peer connections, as"
                     + " http://[USER:PASSWORD@]HOST:PORT. HTTP_PROXY and HTTPS_PROXY are ignored.")
     private @Nullable URI proxy;
 
@@ -71,14 +71,13 @@ public final class TransportOptions {
     @Option(
             names = UNREACHABLE_TIMEOUT,
             paramLabel = "DURATION",
-            description = "Silence after which a peer is reported as unreachable. Raising it also extends the"
-                    + " timeouts for dialing and for closing a silent stream. Default: 1.5s.")
+            description = "Time without traffic after which a peer is reported as unreachable. Raising it also" + " extends the dial and stream idle timeouts. Default: 1.5s.")
     private @Nullable Duration unreachableTimeout;
 
     @Option(
             names = SLOW_DELAY,
             paramLabel = "DURATION",
-            description = "Latency above a peer's usual one at which it is reported as slow. Default: 40ms.")
+            description = "Latency above the baseline at which a peer is reported as slow. Default: 40ms.")
     private @Nullable Duration slowDelay;
 
     @Option(
@@ -91,7 +90,7 @@ public final class TransportOptions {
             names = SNAPSHOT_RATE,
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Rate limit for all outgoing snapshots, per second; at least 32KiB. Default: 0, no limit.")
+            description = "Total outgoing snapshot bandwidth per second; at least 32KiB. Default: 0 (unlimited).")
     public @Nullable Long snapshotRate;
 
     @Option(
@@ -113,7 +112,7 @@ public final class TransportOptions {
             names = SHUTDOWN_GRACE,
             paramLabel = "DURATION",
             defaultValue = "5s",
-            description = "Time that messages and requests in progress may take during shutdown.")
+            description = "Time to wait for in-flight messages and requests during shutdown.")
     private Duration grace = Duration.ZERO;
 
     /**

@@ -20,8 +20,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "insert",
         description = "Print the commands that insert relays into a running etcd cluster. Reads the member list from"
-                + " standard input, and changes nothing.",
-        exitCodeList = {"0:Success", "1:There is no plan for this input", Commands.EXIT_2})
+                + " standard input and does not modify the cluster.",
+        exitCodeList = {"0:Success", "1:The member list is invalid or unsupported", Commands.EXIT_2})
 @Examples("""
         etcdctl member list -w json | rafthttp insert
         """)
@@ -34,7 +34,7 @@ public final class InsertCommand implements Callable<Integer> {
             paramLabel = "N",
             defaultValue = "10000",
             converter = RelayArguments.PortOffset.class,
-            description = "Added to the port of each peer URL to get the port on which the member will listen.")
+            description = "Offset from each member's peer URL port to its new listen port.")
     private int offset;
 
     @Option(
@@ -42,7 +42,7 @@ public final class InsertCommand implements Callable<Integer> {
             paramLabel = "PORT",
             defaultValue = "11380",
             converter = Port.class,
-            description = "First of the consecutive ports of the new peer URLs, if there are several hosts.")
+            description = "First port of the range used for the new peer URLs in a multi-host cluster.")
     private int frontendPort;
 
     @Option(
@@ -50,7 +50,7 @@ public final class InsertCommand implements Callable<Integer> {
             paramLabel = "PORT",
             defaultValue = "2480",
             converter = Port.class,
-            description = "Port on which the relays reach each other, if there are several hosts.")
+            description = "Port for relay-to-relay traffic in a multi-host cluster.")
     private int uplinkPort;
 
     static final class Port implements ITypeConverter<Integer> {
@@ -58,7 +58,7 @@ public final class InsertCommand implements Callable<Integer> {
         public Integer convert(String text) {
             int port = text.matches("\\d{1,5}") ? Integer.parseInt(text) : 0;
             if (port < 1 || port > DiscoveryOptions.MAX_PORT) {
-                throw new IllegalArgumentException("expected a number from 1 to " + DiscoveryOptions.MAX_PORT);
+                throw new IllegalArgumentException("port must be between 1 and " + DiscoveryOptions.MAX_PORT);
             }
             return port;
         }
@@ -76,21 +76,21 @@ public final class InsertCommand implements Callable<Integer> {
         try {
             new InsertionPlan(cluster, ports).lines().forEach(out::println);
         } catch (IllegalArgumentException e) {
-            throw new CannotRunException("cluster " + cluster.cluster() + ": " + e.getMessage(), e);
+            throw new CannotRunException("cannot insert relays into cluster " + cluster.cluster() + ": " + e.getMessage(), e);
         }
         return 0;
     }
 
     private MemberList read() throws IOException {
-        String expected = "standard input: expected what \"etcdctl member list -w json\" prints; ";
+        String prefix = "cannot parse standard input as \"etcdctl member list -w json\" output: ";
         byte[] input = in.readNBytes(MemberList.MAX_BYTES + 1);
         if (input.length > MemberList.MAX_BYTES) {
-            throw new CannotRunException(expected + "it has more than " + MemberList.MAX_BYTES + " bytes");
+            throw new CannotRunException(prefix + "input exceeds " + MemberList.MAX_BYTES + " bytes");
         }
         try {
             return MemberList.parseEtcdctl(input);
         } catch (IllegalArgumentException e) {
-            throw new CannotRunException(expected + e.getMessage(), e);
+            throw new CannotRunException(prefix + e.getMessage(), e);
         }
     }
 }

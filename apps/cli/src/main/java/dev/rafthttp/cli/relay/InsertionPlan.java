@@ -46,18 +46,17 @@ final class InsertionPlan {
         if (schemes.size() != 1) {
             throw new IllegalArgumentException(
                     members.isEmpty()
-                            ? "it lists no member"
-                            : "its peer URLs are http and https: expected one of them");
+                            ? "member list is empty" : "peer URLs mix http and https");
         }
         scheme = schemes.iterator().next();
         if (distinct(InsertionPlan::name).size() < members.size()) {
-            throw new IllegalArgumentException("two members have the same name: expected a name for each");
+            throw new IllegalArgumentException("member names are not unique");
         }
         int hosts = distinct(InsertionPlan::host).size();
         isOnOneHost = hosts == 1;
         if (!isOnOneHost && hosts < members.size()) {
             throw new IllegalArgumentException(
-                    members.size() + " members are on " + hosts + " hosts: expected one host, or one for each");
+                    members.size() + " members are on " + hosts + " hosts; members must all share one host or each have their own");
         }
         checkPorts();
     }
@@ -66,8 +65,8 @@ final class InsertionPlan {
         if (member.name().isEmpty() || member.peerUrls().size() != 1) {
             throw new IllegalArgumentException("member " + member.id() + " has "
                     + (member.name().isEmpty()
-                            ? "no name that an option can spell: expected a member that has started"
-                            : member.peerUrls().size() + " peer URLs with http or https: expected one"));
+                            ? "no valid name; it may not have started yet"
+                            : member.peerUrls().size() + " http(s) peer URLs; exactly one is required"));
         }
     }
 
@@ -85,8 +84,7 @@ final class InsertionPlan {
                 used.addAll(List.of(port(peerUrl(local)), ports.uplink()));
             }
             if (Set.copyOf(used).size() < used.size()) {
-                throw new IllegalArgumentException("the host of " + name(local) + " would need the ports " + used
-                        + ": expected options that make all of them different");
+                throw new IllegalArgumentException("port conflict on the host of member " + name(local) + ": " + used + "; change the port options");
             }
         }
     }
@@ -100,11 +98,11 @@ final class InsertionPlan {
         List<String> lines = new ArrayList<>();
         lines.add("# Cluster " + cluster.cluster() + ": "
                 + (isOnOneHost ? "one relay in front of all members." : "a relay beside each member."));
-        lines.add("# OPTIONS stands for a member's other options, which stay as they are.");
+        lines.add("# Replace OPTIONS with the member's other options, unchanged.");
         if (scheme.equals("https")) {
-            lines.add("# A relay's certificate must name its host" + (isOnOneHost ? "." : " and " + LOOPBACK + "."));
+            lines.add("# Each relay certificate must be valid for its host" + (isOnOneHost ? "." : " and " + LOOPBACK + "."));
             if (!isOnOneHost) {
-                lines.add("# Before step 2, the members' certificates must name " + LOOPBACK + " too.");
+                lines.add("# Before step 2, member certificates must also be valid for " + LOOPBACK + ".");
             }
         }
         lines.add("");
@@ -181,7 +179,7 @@ final class InsertionPlan {
     private URI url(String host, int port) {
         if (port < 1 || port > DiscoveryOptions.MAX_PORT) {
             throw new IllegalArgumentException(
-                    "the options lead to port " + port + ": expected 1 to " + DiscoveryOptions.MAX_PORT);
+                    "computed port " + port + " is outside the range 1 to " + DiscoveryOptions.MAX_PORT);
         }
         return URI.create(scheme + "://" + host + ":" + port);
     }

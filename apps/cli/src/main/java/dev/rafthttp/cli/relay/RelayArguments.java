@@ -93,7 +93,7 @@ final class RelayArguments {
                 names = MEMBER_IDS,
                 paramLabel = "NAME=HEX,...",
                 split = "\\s*,\\s*",
-                description = "IDs of members that joined later, and so cannot be derived. Requires --cluster-id.")
+                description = "IDs of members added after bootstrap, which cannot be derived. Requires --cluster-id.")
         Map<String, MemberId> memberIds = new LinkedHashMap<>();
 
         @Option(
@@ -101,8 +101,8 @@ final class RelayArguments {
                 arity = "0..1",
                 defaultValue = "true",
                 fallbackValue = "true",
-                description = "Follow etcd's membership. With --follow-members=false, only the API changes members.")
-        boolean follows;
+                description = "Track etcd membership changes. If false, members can be changed only through the API.")
+        boolean followMembers;
     }
 
     @Section("Routing")
@@ -110,8 +110,7 @@ final class RelayArguments {
         @Option(
                 names = TARGETS,
                 paramLabel = "NAME=URL,...",
-                description = "URLs on which the etcd members listen; with --local, only that member's. Of several"
-                        + " URLs for a name, the one that responds is used.")
+                description = "Peer listen URLs of the etcd members, or of the local member with --local. If a name" + " has several URLs, the relay uses the one that responds.")
         NamedUrls targets = NamedUrls.NONE;
 
         @Option(
@@ -124,26 +123,26 @@ final class RelayArguments {
         @Option(
                 names = LOCAL,
                 paramLabel = "NAME",
-                description = "Name or ID of the member beside which this relay runs. Default: one relay for all.")
+                description = "Name or ID of the member on this relay's host. Default: relay for all members.")
         @Nullable String local;
 
         @Option(
                 names = LISTEN_UPLINK,
                 paramLabel = "URL",
-                description = "URL to listen on for other relays, with --local.")
+                description = "URL to listen on for other relays. Requires --local.")
         @Nullable URI listenUplink;
 
         @Option(
                 names = UPLINKS,
                 paramLabel = "NAME=URL,...",
-                description = "The --listen-uplink of each other member's relay, by name or ID, with --local.")
+                description = "Uplink URLs of the other members' relays, by member name or ID. Requires --local.")
         NamedUrls uplinks = NamedUrls.NONE;
 
         @Option(
                 names = FORWARD_PATHS,
                 paramLabel = "METHOD:PATH,...",
                 split = "\\s*,\\s*",
-                description = "Requests to forward besides those of etcd members, such as GET:/debug/pprof/*.")
+                description = "Additional requests to forward, such as GET:/debug/pprof/*.")
         List<String> forwardPaths = new ArrayList<>();
     }
 
@@ -153,7 +152,7 @@ final class RelayArguments {
             int offset = text.matches("[+-]?\\d{1,5}") ? Integer.parseInt(text) : 0;
             int max = DiscoveryOptions.MAX_PORT - 1;
             if (offset == 0 || Math.abs(offset) > max) {
-                throw new IllegalArgumentException("expected a number from -" + max + " to " + max + ", and not 0");
+                throw new IllegalArgumentException("offset must be a nonzero integer between -" + max + " and " + max);
             }
             return offset;
         }
@@ -216,7 +215,7 @@ final class RelayArguments {
                                 listensPlain,
                                 proxy),
                         identity.members(),
-                        Optional.of(discovery).filter(any -> cluster.follows),
+                        Optional.of(discovery).filter(any -> cluster.followMembers),
                         identity.list(),
                         apiSettings,
                         transport.grace(),
@@ -239,27 +238,27 @@ final class RelayArguments {
         requires(LOCAL, isLocal, LISTEN_UPLINK, routes.listenUplink != null);
         routes.uplinks.byName().forEach((name, urls) -> {
             if (urls.size() > 1) {
-                throw OptionException.invalid(UPLINKS, name, "one URL for each name");
+                throw OptionException.because(UPLINKS, name, "only one URL per member is allowed");
             }
         });
     }
 
     /** Checks that the relay can discover the cluster from a running member when {@code --initial-cluster} is unset. */
     private void checkLookup() {
-        requires(FOLLOW_MEMBERS + "=false", !cluster.follows, INITIAL_CLUSTER, false);
+        requires(FOLLOW_MEMBERS + "=false", !cluster.followMembers, INITIAL_CLUSTER, false);
         requires(MEMBER_IDS, !cluster.memberIds.isEmpty(), INITIAL_CLUSTER, false);
         String local = routes.local;
         if (local != null && MemberList.name(local).isEmpty()) {
-            throw OptionException.invalid(LOCAL, local, "the name or ID of a member");
+            throw OptionException.invalid(LOCAL, local, "a member name or ID");
         }
         for (String name : routes.targets.names()) {
             if (local != null && !name.equals(local)) {
-                throw OptionException.invalid(TARGETS, name, "only the member in " + LOCAL + ", " + local);
+                throw OptionException.because(TARGETS, name, "only the local member " + local + " may be listed with " + LOCAL);
             }
         }
         if (routes.targets.isEmpty() && (routes.uplinks.isEmpty() || routes.portOffset == null)) {
             throw OptionException.missing(
-                    TARGETS, "NAME=URL of a running member, or " + INITIAL_CLUSTER + " for a new cluster");
+                    TARGETS, "specify NAME=URL of a running member, or use " + INITIAL_CLUSTER + " for a new cluster");
         }
     }
 
@@ -272,7 +271,7 @@ final class RelayArguments {
         ids.putAll(cluster.memberIds);
         cluster.memberIds.forEach((name, id) -> {
             if (Collections.frequency(ids.values(), id) > 1) {
-                throw OptionException.because(MEMBER_IDS, name + "=" + id, "another member has this ID");
+                throw OptionException.because(MEMBER_IDS, name + "=" + id, "duplicate member ID");
             }
         });
         List<RelayMember> members = new ArrayList<>();
@@ -292,7 +291,7 @@ final class RelayArguments {
             String other = isDirect(member.name()) ? owners.putIfAbsent(member.nextHop(), member.name()) : null;
             if (other != null) {
                 throw OptionException.because(
-                        TARGETS, member.name() + "=" + member.nextHop(), "member " + other + " has the same target");
+                        TARGETS, member.name() + "=" + member.nextHop(), "target is already used by member " + other);
             }
         }
     }
@@ -303,22 +302,19 @@ final class RelayArguments {
 
     /** Returns the initial next hop for a member listed in {@code --initial-cluster}. */
     private URI nextHop(String name) {
-        List<URI> given = (isDirect(name) ? routes.targets : routes.uplinks).of(name);
-        if (!given.isEmpty()) {
-            return given.get(0);
+        List<URI> configured = (isDirect(name) ? routes.targets : routes.uplinks).of(name);
+        if (!configured.isEmpty()) {
+            return configured.get(0);
         }
         Integer offset = routes.portOffset;
         if (offset == null || !isDirect(name)) {
-            throw OptionException.missing((isDirect(name) ? TARGETS : UPLINKS) + " of " + name, name + "=URL");
+            throw OptionException.missing((isDirect(name) ? TARGETS : UPLINKS) + " entry for member " + name, "add " + name + "=URL");
         }
         List<URI> advertised = cluster.initialCluster.of(name);
         return advertised.stream()
                 .flatMap(url -> DiscoveryOptions.shifted(url, offset).stream())
                 .findFirst()
-                .orElseThrow(() -> OptionException.invalid(
-                        TARGET_PORT_OFFSET,
-                        offset,
-                        "one that gives " + advertised + " a port from 1 to " + DiscoveryOptions.MAX_PORT));
+                .orElseThrow(() -> OptionException.because(TARGET_PORT_OFFSET, offset, "target port for " + advertised + " is outside the range 1 to " + DiscoveryOptions.MAX_PORT));
     }
 
     private void checkAddresses(Listeners listeners, URI apiUrl) {
@@ -362,11 +358,11 @@ final class RelayArguments {
         Optional<PeerTls> tls = peerTls.settings(listenUrls(), nextHops, MemberId::toString);
         if (tls.isEmpty() || !listensPlain) {
             String scheme = tls.isPresent() ? "https" : "http";
-            String expected = tls.isPresent()
-                    ? "https, because " + PeerTlsOptions.CERT_FILE + " is set"
-                    : "http, or " + PeerTlsOptions.TRUSTED_CA_FILE;
-            PeerTlsOptions.checkScheme(TARGETS, routes.targets.all(), scheme, expected);
-            PeerTlsOptions.checkScheme(UPLINKS, routes.uplinks.all(), scheme, expected);
+            String reason = tls.isPresent()
+                    ? "scheme must be https when " + PeerTlsOptions.CERT_FILE + " is set"
+                    : "https requires " + PeerTlsOptions.TRUSTED_CA_FILE;
+            PeerTlsOptions.checkScheme(TARGETS, routes.targets.all(), scheme, reason);
+            PeerTlsOptions.checkScheme(UPLINKS, routes.uplinks.all(), scheme, reason);
         }
         return tls;
     }

@@ -21,10 +21,10 @@ import picocli.CommandLine.Mixin;
                 + " decodes every message, and forwards it.",
         exitCodeList = {Commands.EXIT_0, Commands.EXIT_1, Commands.EXIT_2, Commands.EXIT_3})
 @Examples("""
-        # One relay in front of a new cluster. Its dashboard is at --listen-node.
+        # Run one relay in front of a new cluster. The dashboard is served at --listen-node.
         rafthttp relay --initial-cluster a=http://127.0.0.1:11380,b=http://127.0.0.1:11381 \\
             --initial-cluster-token lab --target-port-offset 10000 --listen-node http://127.0.0.1:2381
-        # A relay on the host of each member. This one learns the cluster from b.
+        # Run a relay on each member's host. This one discovers the cluster from member b.
         rafthttp relay --local b --targets b=http://127.0.0.1:21381 \\
             --listen-uplink http://10.0.0.2:2480 --uplinks a=http://10.0.0.1:2480
         """)

@@ -81,13 +81,13 @@ public final class SidecarArguments {
                 description = "ID of this member. With --cluster-id and --peer, replaces --name and --initial-cluster.")
         @Nullable MemberId id;
 
-        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "ID of the cluster, with --member-id.")
+        @Option(names = CLUSTER_ID, paramLabel = "HEX", description = "ID of the cluster. Requires --member-id.")
         @Nullable ClusterId clusterId;
 
         @Option(
                 names = PEER,
                 paramLabel = "HEX=URL,...",
-                description = "ID and peer URLs of a member, with --member-id. Repeat it for each, including this one.")
+                description = "Member ID and peer URLs. Repeat for every member, including this one. Requires" + " --member-id.")
         List<NamedUrls> peers = new ArrayList<>();
 
         @Option(
@@ -101,7 +101,7 @@ public final class SidecarArguments {
                 names = "--peer-dialect",
                 paramLabel = "DIALECT",
                 defaultValue = "push",
-                description = "Protocol of the peers: push for sidecars and the library, etcd for etcd members.")
+                description = "Peer protocol: push for sidecars and the library, etcd for etcd members.")
         Dialect dialect = Dialect.PUSH;
 
         @Option(
@@ -110,15 +110,14 @@ public final class SidecarArguments {
                 defaultValue = "true",
                 fallbackValue = "true",
                 description =
-                        "Exchange messages with members of the cluster that are not peers yet, so that this member"
-                                + " catches up after it has missed their addition.")
+                        "Exchange messages with cluster members that are not yet configured as peers, so that" + " this member can catch up after missing a membership change.")
         boolean acceptsRemotes;
 
         @Option(
                 names = SERVER_VERSION,
                 paramLabel = "VERSION",
                 defaultValue = "3.6.0",
-                description = "etcd version to announce. Among etcd members, use theirs.")
+                description = "etcd version to advertise. In a cluster with etcd members, match their version.")
         ServerVersion version = ServerVersion.DEFAULT;
     }
 
@@ -148,7 +147,7 @@ public final class SidecarArguments {
         @Option(
                 names = SourceDirectory.OPTION,
                 paramLabel = "DIR",
-                description = "Directory whose files the node may name as snapshot data, instead of posting them.")
+                description = "Directory from which the node may send snapshot data by file name instead of uploading it.")
         @Nullable Path snapshotSourceDir;
     }
 
@@ -215,7 +214,7 @@ public final class SidecarArguments {
     private SidecarOptions.Cluster clusterByNames() {
         if (member.name == null && member.initialCluster.isEmpty()) {
             throw OptionException.missing(
-                    "the member", "--name and --initial-cluster, or --member-id, --cluster-id and --peer");
+                    "member identity", "specify --name and --initial-cluster, or --member-id, --cluster-id and --peer");
         }
         MemberId self = member.derivedId();
         Map<MemberId, List<URI>> urls = new LinkedHashMap<>();
@@ -232,14 +231,14 @@ public final class SidecarArguments {
         excludes(MemberOptions.NAME, member.name != null, ids, true);
         excludes(MemberOptions.INITIAL_CLUSTER, !member.initialCluster.isEmpty(), ids, true);
         if (member.id == null || member.clusterId == null) {
-            throw OptionException.missing(member.id == null ? MEMBER_ID : CLUSTER_ID, "a hexadecimal ID");
+            throw OptionException.missing(member.id == null ? MEMBER_ID : CLUSTER_ID, "specify a hexadecimal ID");
         }
         Map<MemberId, List<URI>> urls = peerUrls();
         if (!urls.containsKey(member.id) && member.listen.isEmpty()) {
             throw OptionException.because(
                     MEMBER_ID,
                     member.id,
-                    "no " + PEER + " has this ID (they have " + urls.keySet() + "); correct it, or add " + PEER + " "
+                    "not among the " + PEER + " IDs " + urls.keySet() + "; correct the ID or add " + PEER + " "
                             + member.id + "=URL");
         }
         return cluster(member.clusterId, member.id, urls, Map.of());
@@ -255,7 +254,7 @@ public final class SidecarArguments {
             for (String hex : peer.names()) {
                 MemberId id = OptionException.convert(PEER, hex, Converters::memberId);
                 if (!spellings.computeIfAbsent(id, any -> hex).equals(hex)) {
-                    throw OptionException.because(PEER, hex, "this is the same ID as " + spellings.get(id));
+                    throw OptionException.because(PEER, hex, "duplicate of ID " + spellings.get(id));
                 }
                 urls.computeIfAbsent(id, any -> new ArrayList<>()).addAll(peer.of(hex));
             }
@@ -282,7 +281,7 @@ public final class SidecarArguments {
     private Optional<SidecarOptions.Callback> callback(Listeners listeners) {
         URI url = node.callback;
         boolean isHttps = url != null && url.getScheme().equals("https");
-        requires(NODE_TRUSTED_CA_FILE, node.callbackCa != null, "https in " + CALLBACK_URL, isHttps);
+        requires(NODE_TRUSTED_CA_FILE, node.callbackCa != null, "an https " + CALLBACK_URL, isHttps);
         if (url == null) {
             return Optional.empty();
         }

@@ -15,14 +15,13 @@ import picocli.CommandLine.Mixin;
 /** {@code rafthttp sidecar}: runs the transport for one Raft node. */
 @Command(
         name = "sidecar",
-        description = "Carry the messages of one Raft node. The node can be written in any language, and talks to"
-                + " the sidecar over HTTP.",
+        description = "Run the transport for one Raft node. The node can be written in any language and communicates" + " with the sidecar over HTTP.",
         exitCodeList = {Commands.EXIT_0, Commands.EXIT_1, Commands.EXIT_2, Commands.EXIT_3})
 @Examples("""
-        # Member a of two. Its node posts to and reads from /v1/messages at --listen-node.
+        # Run member a of a two-member cluster. The node uses /v1/messages at --listen-node.
         rafthttp sidecar --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390 \\
             --listen-node http://127.0.0.1:2381
-        # With explicit IDs, for a node that receives its messages by callback.
+        # Use explicit IDs, and deliver messages to the node by callback.
         rafthttp sidecar --member-id 1 --cluster-id 1 --callback-url http://127.0.0.1:9000/raft \\
             --peer 1=http://127.0.0.1:2380 --peer 2=http://127.0.0.1:2390
         """)

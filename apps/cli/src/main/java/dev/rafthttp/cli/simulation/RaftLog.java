@@ -48,7 +48,7 @@ final class RaftLog {
         committed = index;
     }
 
-    boolean has(long index, long term) {
+    boolean matches(long index, long term) {
         return index <= lastIndex() && termAt(index) == term;
     }
 
@@ -64,15 +64,14 @@ final class RaftLog {
      *
      * @throws IllegalStateException if an entry conflicts with a committed entry or would leave a gap
      */
-    void append(List<Entry> more) {
-        for (Entry entry : more) {
+    void append(List<Entry> newEntries) {
+        for (Entry entry : newEntries) {
             long index = entry.getIndex();
-            if (has(index, entry.getTerm())) {
+            if (matches(index, entry.getTerm())) {
                 continue;
             }
             if (index <= committed || index > lastIndex() + 1) {
-                throw new IllegalStateException("entry " + index + " of term " + entry.getTerm() + " after "
-                        + lastIndex() + ", of which " + committed + " are committed");
+                throw new IllegalStateException("cannot append entry " + index + " with term " + entry.getTerm() + ": last index is " + lastIndex() + ", commit index is " + committed);
             }
             entries.subList(position(index), entries.size()).clear();
             entries.add(entry);
@@ -81,12 +80,12 @@ final class RaftLog {
 
     /** Advances the commit index, capped at the last index, and returns the newly committed entries. */
     List<Entry> commit(long index) {
-        long until = Math.min(index, lastIndex());
-        if (until <= committed) {
+        long newCommit = Math.min(index, lastIndex());
+        if (newCommit <= committed) {
             return List.of();
         }
-        List<Entry> added = List.copyOf(entries.subList(position(committed + 1), position(until + 1)));
-        committed = until;
+        List<Entry> added = List.copyOf(entries.subList(position(committed + 1), position(newCommit + 1)));
+        committed = newCommit;
         return added;
     }
 }

@@ -34,7 +34,7 @@ public final class SimulatedPeer {
 
     /** Processes a message and returns the response, if any. */
     public synchronized Optional<Message> step(Message m) {
-        boolean isCandidacy = m.getType() == MessageType.MsgVote || m.getType() == MessageType.MsgPreVote;
+        boolean isVoteRequest = m.getType() == MessageType.MsgVote || m.getType() == MessageType.MsgPreVote;
         if (m.getTerm() > term && m.getType() != MessageType.MsgPreVote) {
             term = m.getTerm();
             vote = 0;
@@ -46,7 +46,7 @@ public final class SimulatedPeer {
             onResponse(m);
             return Optional.empty();
         }
-        if (!isCandidacy) {
+        if (!isVoteRequest) {
             leader = m.getFrom();
         }
         return switch (m.getType()) {
@@ -81,7 +81,7 @@ public final class SimulatedPeer {
         if (m.getIndex() < log.committed()) {
             return response.setIndex(log.committed()).build();
         }
-        if (!log.has(m.getIndex(), m.getLogTerm())) {
+        if (!log.matches(m.getIndex(), m.getLogTerm())) {
             // WIRE: etcd's Raft expects the rejected index, with the follower's last index as the hint. In response to
             // a heartbeat, MicroRaft expects the follower's next index, with the rejected index as the hint.
             boolean isHeartbeat = m.getType() == MessageType.MsgHeartbeat;
@@ -114,13 +114,13 @@ public final class SimulatedPeer {
     }
 
     private Message onVote(Message m) {
-        boolean isPre = m.getType() == MessageType.MsgPreVote;
-        boolean isFree = vote == m.getFrom() || (vote == 0 && leader == 0) || (isPre && m.getTerm() > term);
-        boolean granted = isFree && log.isUpToDate(m.getIndex(), m.getLogTerm());
-        if (granted && !isPre) {
+        boolean isPreVote = m.getType() == MessageType.MsgPreVote;
+        boolean canVote = vote == m.getFrom() || (vote == 0 && leader == 0) || (isPreVote && m.getTerm() > term);
+        boolean granted = canVote && log.isUpToDate(m.getIndex(), m.getLogTerm());
+        if (granted && !isPreVote) {
             vote = m.getFrom();
         }
-        return respond(m, isPre ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp)
+        return respond(m, isPreVote ? MessageType.MsgPreVoteResp : MessageType.MsgVoteResp)
                 .setTerm(granted ? m.getTerm() : term)
                 .setReject(!granted)
                 .build();

@@ -13,19 +13,18 @@ import picocli.CommandLine.Mixin;
 /** {@code rafthttp status}: prints a summary of the cluster status. */
 @Command(
         name = "status",
-        description = "Print the status of a running sidecar or relay. It shows problems, the leader, the quorum, each"
-                + " member's lag and the last election.",
+        description = "Print the status of a running sidecar or relay. Shows problems, the leader, the quorum, each" + " member's lag and the last election.",
         exitCodeList = {
             "0:No problems",
-            "1:The sidecar or relay is unreachable, or rejects the request",
+            "1:The sidecar or relay is unreachable or rejected the request",
             Commands.EXIT_2,
-            "3:The cluster has problems, which the first lines name"
+            "3:The cluster has problems, listed at the top of the output"
         })
 @Examples("""
         rafthttp status --node http://127.0.0.1:2381
         """)
 public final class StatusCommand implements Callable<Integer> {
-    private static final int UNHEALTHY = 3;
+    private static final int EXIT_UNHEALTHY = 3;
 
     private final PrintStream out;
 
@@ -45,7 +44,7 @@ public final class StatusCommand implements Callable<Integer> {
         try (TapClient client = source.connect(true)) {
             StatusReport report = new StatusReport(client.status());
             out.print(report.text());
-            return report.problems().isEmpty() ? 0 : UNHEALTHY;
+            return report.problems().isEmpty() ? 0 : EXIT_UNHEALTHY;
         }
     }
 }

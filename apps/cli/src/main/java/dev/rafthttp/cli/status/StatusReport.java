@@ -36,16 +36,15 @@ final class StatusReport {
     String text() {
         List<String> problems = problems();
         List<List<String>> members = new ArrayList<>();
-        members.add(List.of("MEMBER", "ID", "STATE", "MATCH", "LAG", "SENT TO IT", "DROPPED"));
+        members.add(List.of("MEMBER", "ID", "STATE", "MATCH", "LAG", "SENT", "DROPPED"));
         names.byId().keySet().stream().sorted(Comparator.comparing(names::of)).forEach(id -> members.add(row(id)));
-        return (problems.isEmpty() ? healthy() : String.join("\n", problems)) + "\n\n" + table(facts()) + "\n"
+        return (problems.isEmpty() ? healthy() : String.join("\n", problems)) + "\n\n" + table(summary()) + "\n"
                 + table(members);
     }
 
     private String healthy() {
         return raft.leader() == null
-                ? "No member is unreachable"
-                : name(raft.leader()) + " leads, and no member is unreachable";
+                ? "No problems detected" : "No problems detected; the leader is " + name(raft.leader());
     }
 
     List<String> problems() {
@@ -54,31 +53,31 @@ final class StatusReport {
                 .toList();
     }
 
-    private List<List<String>> facts() {
-        Map<String, String> facts = new LinkedHashMap<>();
-        facts.put("cluster", status.cluster() + ", seen by " + observer());
-        facts.put(
+    private List<List<String>> summary() {
+        Map<String, String> summary = new LinkedHashMap<>();
+        summary.put("cluster", status.cluster() + ", seen by " + observer());
+        summary.put(
                 "leader",
-                raft.leader() != null ? name(raft.leader()) : raft.state().equals("leaderless") ? "none" : "not known");
+                raft.leader() != null ? name(raft.leader()) : raft.state().equals("leaderless") ? "none" : "unknown");
         if (raft.term() != null) {
-            facts.put("term", raft.term().toString());
+            summary.put("term", raft.term().toString());
         }
         if (raft.commit() != null) {
-            facts.put("commit", raft.commit() + ", " + Math.round(raft.commitsPerSecond()) + " entries/s");
+            summary.put("commit", raft.commit() + ", " + Math.round(raft.commitsPerSecond()) + " entries/s");
         }
         if (raft.quorum() != null) {
-            facts.put("quorum", quorum(raft.quorum()));
+            summary.put("quorum", quorum(raft.quorum()));
         }
         if (raft.groups() != null) {
-            facts.put(
+            summary.put(
                     "groups",
                     raft.groups().states().entrySet().stream()
                             .map(state -> state.getValue() + " " + state.getKey())
                             .collect(Collectors.joining(", ")));
         }
-        raft.elections().stream().findFirst().ifPresent(last -> facts.put("election", election(last)));
-        return facts.entrySet().stream()
-                .map(fact -> List.of(fact.getKey(), fact.getValue()))
+        raft.elections().stream().findFirst().ifPresent(last -> summary.put("election", election(last)));
+        return summary.entrySet().stream()
+                .map(field -> List.of(field.getKey(), field.getValue()))
                 .toList();
     }
 
@@ -93,15 +92,15 @@ final class StatusReport {
 
     private static String quorum(Quorum quorum) {
         return quorum.connected() + " of " + quorum.voters() + " voters connected, " + quorum.needed() + " needed"
-                + (quorum.tolerates() < 0 ? "" : ", " + quorum.tolerates() + " more may fail")
-                + (quorum.assumed() ? ", if all members vote" : "");
+                + (quorum.tolerates() < 0 ? "" : ", failure tolerance " + quorum.tolerates())
+                + (quorum.assumed() ? " (assuming all members are voters)" : "");
     }
 
     private String election(Election last) {
         String outcome = switch (last.outcome()) {
             case "open" -> "no winner yet, campaigns: " + last.campaigns();
             case "won" -> name(last.winner()) + " won term " + last.term();
-            default -> name(last.winner()) + " stayed leader";
+            default -> name(last.winner()) + " remained leader";
         };
         return last.started().replaceFirst("\\.\\d+", "")
                 + (last.initiator() == null ? "" : ", started by " + name(last.initiator())) + ": " + outcome;
@@ -129,10 +128,10 @@ final class StatusReport {
 
     private Stream<Lane> trafficTo(String id) {
         return Stream.concat(
-                each(status.peers())
+                streamOf(status.peers())
                         .filter(peer -> peer.id().equals(id))
                         .flatMap(peer -> peer.lanes().values().stream()),
-                each(status.directions())
+                streamOf(status.directions())
                         .filter(direction -> direction.to().equals(id))
                         .flatMap(direction -> direction.types().values().stream())
                         .map(type -> new Lane(type.out(), type.dropped())));
@@ -145,11 +144,11 @@ final class StatusReport {
         if (id.equals(raft.leader())) {
             return "leader";
         }
-        return isMute(id) ? "no response" : follower(id).isPresent() ? "follower" : "-";
+        return isUnresponsive(id) ? "no response" : follower(id).isPresent() ? "follower" : "-";
     }
 
     /** Returns true if a follower is reachable but is not responding to the leader. */
-    private boolean isMute(String id) {
+    private boolean isUnresponsive(String id) {
         return !raft.unreachable().contains(id)
                 && follower(id).filter(it -> !it.responding()).isPresent();
     }
@@ -172,7 +171,7 @@ final class StatusReport {
         return String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%.0f s", seconds);
     }
 
-    private static <T> Stream<T> each(@Nullable List<T> list) {
+    private static <T> Stream<T> streamOf(@Nullable List<T> list) {
         return list == null ? Stream.empty() : list.stream();
     }
 

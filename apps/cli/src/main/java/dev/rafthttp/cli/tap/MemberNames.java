@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  */
 public record MemberNames(Map<String, String> byId) {
     /** Matches the sender and recipient IDs in a tap line, including their column padding. */
-    private static final Pattern ENDS = Pattern.compile(" +(\\S+) → (\\S+) +");
+    private static final Pattern SENDER_AND_RECIPIENT = Pattern.compile(" +(\\S+) → (\\S+) +");
 
     /** Extracts the member names from a {@code GET /v1/status} response. */
     public static MemberNames of(JsonObject status) {
@@ -47,10 +47,10 @@ public record MemberNames(Map<String, String> byId) {
     }
 
     /** Replaces the member IDs in a tap line with names. */
-    String inLine(String line) {
+    String replaceIds(String line) {
         int width = byId.values().stream().mapToInt(String::length).max().orElse(1);
-        return ENDS.matcher(line)
-                .replaceFirst(ends -> Matcher.quoteReplacement(
-                        ("  %" + width + "s → %-" + width + "s  ").formatted(of(ends.group(1)), of(ends.group(2)))));
+        return SENDER_AND_RECIPIENT.matcher(line)
+                .replaceFirst(match -> Matcher.quoteReplacement(
+                        ("  %" + width + "s → %-" + width + "s  ").formatted(of(match.group(1)), of(match.group(2)))));
     }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * thread may call {@link #close} to abort a request.
  */
 public final class TapClient implements AutoCloseable {
-    private static final String NO_STATUS = "its /v1/status is not that of a sidecar or relay";
+    private static final String UNKNOWN_SERVER = "the server is not a rafthttp sidecar or relay";
 
     private final URI node;
     private final SidecarHttp http;
@@ -66,18 +66,15 @@ public final class TapClient implements AutoCloseable {
                     && (status.has("peers") || status.has("members"))) {
                 return status;
             }
-            throw new IOException(NO_STATUS);
+            throw new IOException(UNKNOWN_SERVER);
         } catch (JsonSyntaxException e) {
-            throw new CannotRunException(node + ": " + NO_STATUS, e);
+            throw new CannotRunException("cannot get status from " + node + ": " + UNKNOWN_SERVER, e);
         } catch (IOException | JsonIOException e) {
             if (e.getCause() instanceof ExecutionException failed
-                    && failed.getCause() instanceof SocketException refused) {
+                    && failed.getCause() instanceof SocketException socketError) {
                 throw new CannotRunException(
-                        node + ": " + refused.getMessage()
-                                + "; --node must be the --listen-node of a running sidecar or relay",
-                        e);
-            }
-            throw new CannotRunException(node + ": " + e.getMessage(), e);
+                        "cannot connect to " + node + ": " + socketError.getMessage() + "; check that --node matches the --listen-node of a running sidecar or relay",
+                        e); } throw new CannotRunException("cannot get status from " + node + ": " + e.getMessage(), e);
         }
     }
 
@@ -96,20 +93,20 @@ public final class TapClient implements AutoCloseable {
      * @throws CannotRunException if the request or the reader fails, or the server ends the response
      */
     public void read(CountDownLatch stop, ResponseReader reader) throws InterruptedException {
-        closeAt(stop);
+        closeOnStop(stop);
         try (InputStream lines = http.get(Tap.PATH + query, headers)) {
             reader.read(lines);
-            throw new IOException("the sidecar or relay has ended");
+            throw new IOException("the server closed the stream");
         } catch (IOException e) {
             if (stop.getCount() > 0) {
-                throw new CannotRunException(node + ": " + e.getMessage(), e);
+                throw new CannotRunException("cannot tap " + node + ": " + e.getMessage(), e);
             }
         }
     }
 
     /** Starts a daemon thread that closes this client when {@code stop} is counted down. */
-    private void closeAt(CountDownLatch stop) {
-        Thread watch = new Thread(
+    private void closeOnStop(CountDownLatch stop) {
+        Thread watcher = new Thread(
                 () -> {
                     try {
                         stop.await();
@@ -119,8 +116,8 @@ public final class TapClient implements AutoCloseable {
                     }
                 },
                 "tap-stop");
-        watch.setDaemon(true);
-        watch.start();
+        watcher.setDaemon(true);
+        watcher.start();
     }
 
     @Override

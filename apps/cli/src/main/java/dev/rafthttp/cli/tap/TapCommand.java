@@ -27,11 +27,11 @@ import picocli.CommandLine.Option;
 /** {@code rafthttp tap}: prints the messages that pass through a sidecar or relay. */
 @Command(
         name = "tap",
-        description = "Print the messages that pass through a running sidecar or relay. Each line has the time, sender,"
-                + " recipient, type, term, index, entries, bytes and commit index.",
+        description = "Print the messages that pass through a running sidecar or relay. Each line shows the time,"
+                + " sender, recipient, type, term, index, entries, bytes and commit index.",
         exitCodeList = {
             Commands.EXIT_0,
-            "1:The sidecar or relay is unreachable, rejects the request, or has exited",
+            "1:The sidecar or relay is unreachable, rejected the request, or exited",
             Commands.EXIT_2
         })
 @Examples("""
@@ -53,25 +53,25 @@ public final class TapCommand implements Callable<Integer> {
     @Mixin
     private final TapSource source = new TapSource();
 
-    @Option(names = FROM, paramLabel = "MEMBER", description = "Only messages from this member, by name or ID.")
+    @Option(names = FROM, paramLabel = "MEMBER", description = "Show only messages from this member (name or ID).")
     private @Nullable String from;
 
-    @Option(names = TO, paramLabel = "MEMBER", description = "Only messages to this member, by name or ID.")
+    @Option(names = TO, paramLabel = "MEMBER", description = "Show only messages to this member (name or ID).")
     private @Nullable String to;
 
-    @Option(names = GROUP, paramLabel = "ID", description = "Only messages of this Raft group, in decimal.")
+    @Option(names = GROUP, paramLabel = "ID", description = "Show only messages in this Raft group (decimal ID).")
     private @Nullable String group;
 
-    @Option(names = "--type", paramLabel = "TYPE", description = "Only messages of this type, such as MsgApp.")
+    @Option(names = "--type", paramLabel = "TYPE", description = "Show only messages of this type, such as MsgApp.")
     private @Nullable MessageType type;
 
-    @Option(names = "--json", fallbackValue = "true", description = "Print each whole message as a line of JSON.")
+    @Option(names = "--json", fallbackValue = "true", description = "Print complete messages as JSON, one per line.")
     private boolean json;
 
     @Option(
             names = "--output",
             paramLabel = "FILE",
-            description = "Write the JSON lines to this file, for the check command. Replaces an existing file.")
+            description = "Write a JSON trace for the check command to this file, overwriting it if it exists.")
     private @Nullable File output;
 
     /** @param stop counted down to stop the command */
@@ -125,7 +125,7 @@ public final class TapCommand implements Callable<Integer> {
     private void print(InputStream lines, MemberNames names) throws IOException {
         BufferedReader reader = new BufferedReader(new InputStreamReader(lines, StandardCharsets.UTF_8));
         for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-            out.writeBytes(((json ? line : names.inLine(line)) + "\n").getBytes(StandardCharsets.UTF_8));
+            out.writeBytes(((json ? line : names.replaceIds(line)) + "\n").getBytes(StandardCharsets.UTF_8));
             if (out.checkError()) {
                 // Standard output was closed, for example by "| head".
                 stop.countDown();

@@ -21,14 +21,14 @@ public final class TapSource {
             paramLabel = "URL",
             defaultValue = "http://127.0.0.1:2381",
             converter = Converters.ApiAddress.class,
-            description = "The --listen-node of the sidecar or relay: http(s)://HOST:PORT or unix:/PATH.")
+            description = "API address of the sidecar or relay: http(s)://HOST:PORT or unix:/PATH.")
     private @Nullable URI node;
 
     @Parameters(
             paramLabel = "URL",
             arity = "0..1",
             converter = Converters.ApiAddress.class,
-            description = "The same as --node, which it overrides.")
+            description = "API address of the sidecar or relay. Overrides --node.")
     private @Nullable URI argument;
 
     @Option(names = "--node-token-file", paramLabel = "FILE", description = "Path to the bearer token, if required.")

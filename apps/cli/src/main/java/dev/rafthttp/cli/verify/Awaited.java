@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
  */
 abstract class Awaited {
     /** Conditions are also polled, because they may depend on elapsed time. */
-    private static final long LOOK_EVERY_MILLIS = 50;
+    private static final long POLL_INTERVAL_MILLIS = 50;
 
     /** Wakes all waiting threads. */
     final synchronized void changed() {
@@ -23,14 +23,14 @@ abstract class Awaited {
      * @param condition evaluated while holding this object's monitor
      * @return false if the wait timed out
      */
-    final synchronized boolean await(Duration atMost, BooleanSupplier condition) throws InterruptedException {
-        long end = System.nanoTime() + atMost.toNanos();
+    final synchronized boolean await(Duration timeout, BooleanSupplier condition) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (!condition.getAsBoolean()) {
-            long leftMillis = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-            if (leftMillis <= 0) {
+            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+            if (remainingMillis <= 0) {
                 return false;
             }
-            wait(Math.min(leftMillis, LOOK_EVERY_MILLIS));
+            wait(Math.min(remainingMillis, POLL_INTERVAL_MILLIS));
         }
         return true;
     }

@@ -27,7 +27,7 @@ final class NodeFixture implements AutoCloseable {
     private final int entries;
     private final NodeRequests requests = new NodeRequests();
     private final SimulatedCluster cluster;
-    private final Path folder;
+    private final Path directory;
     private int runs;
     private Sidecar sidecar;
 
@@ -40,18 +40,18 @@ final class NodeFixture implements AutoCloseable {
         this.timeout = timeout;
         this.entries = entries;
         try {
-            folder = Files.createTempDirectory("rafthttp-verify-node");
+            directory = Files.createTempDirectory("rafthttp-verify-node");
         } catch (IOException e) {
-            throw new CannotRunException("there is no directory for the sidecar: " + Failures.brief(e), e);
+            throw new CannotRunException("cannot create temporary directory: " + Failures.brief(e), e);
         }
-        cluster = new SimulatedCluster(options.withStorage(Storage.in(folder.resolve("peers"))));
-        sidecar = next(options);
+        cluster = new SimulatedCluster(options.withStorage(Storage.in(directory.resolve("peers"))));
+        sidecar = newSidecar(options);
     }
 
-    private Sidecar next(SidecarOptions chosen) {
+    private Sidecar newSidecar(SidecarOptions sidecarOptions) {
         runs++;
-        Storage storage = Storage.in(folder.resolve("run-" + runs));
-        return new Sidecar(chosen.withStorage(storage).withGrace(GRACE), requests::before);
+        Storage storage = Storage.in(directory.resolve("run-" + runs));
+        return new Sidecar(sidecarOptions.withStorage(storage).withGrace(GRACE), requests::intercept);
     }
 
     /** @throws CannotRunException if a URL cannot be bound */
@@ -62,13 +62,13 @@ final class NodeFixture implements AutoCloseable {
 
     /** Kills the sidecar and restarts it with empty directories, like a container without a volume. */
     void restart() {
-        replaceWith(next(options));
+        replaceWith(newSidecar(options));
     }
 
     /** Like {@link #restart}, but the new sidecar has no peers until the node sets them. */
     void restartWithoutPeers() {
         SidecarOptions.Cluster old = options.cluster();
-        replaceWith(next(new SidecarOptions(
+        replaceWith(newSidecar(new SidecarOptions(
                 new SidecarOptions.Cluster(old.id(), old.self(), List.of(), old.names(), old.dialect(), old.version()),
                 options.transport(),
                 options.api(),
@@ -83,7 +83,7 @@ final class NodeFixture implements AutoCloseable {
      * Swaps in an already constructed sidecar. This keeps the outage short, so that a leader is unlikely to step down.
      */
     private void replaceWith(Sidecar successor) {
-        requests.cut();
+        requests.abortAll();
         sidecar.kill();
         sidecar = successor;
         sidecar.start();
@@ -106,7 +106,7 @@ final class NodeFixture implements AutoCloseable {
     }
 
     /** Returns the number of messages delivered to the node since the sidecar last started. */
-    long handedOver() {
+    long delivered() {
         return sidecar.handedOver();
     }
 
@@ -117,7 +117,7 @@ final class NodeFixture implements AutoCloseable {
 
     /** Returns zero-filled snapshot data of the given size. */
     SnapshotSource zeros(long bytes) {
-        Path path = folder.resolve("zeros");
+        Path path = directory.resolve("zeros");
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
             file.setLength(bytes);
         } catch (IOException e) {
@@ -128,11 +128,11 @@ final class NodeFixture implements AutoCloseable {
 
     @Override
     public void close() {
-        requests.cut();
+        requests.abortAll();
         sidecar.kill();
         cluster.close();
-        if (!IO.delete(folder)) {
-            throw new CannotRunException("the directory " + folder + " cannot be deleted");
+        if (!IO.delete(directory)) {
+            throw new CannotRunException("cannot delete directory " + directory);
         }
     }
 }

@@ -23,10 +23,10 @@ final class NodeRequests extends Awaited {
     /** A frame whose message is truncated in its first field. */
     private static final byte[] INVALID_FRAME = {0, 0, 0, 0, 0, 0, 0, 2, 8, (byte) 0x80};
 
-    private final AtomicBoolean isInvalidFrameDue = new AtomicBoolean();
+    private final AtomicBoolean invalidFramePending = new AtomicBoolean();
     private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
     private final Map<Kind, Set<EndPoint>> open = new EnumMap<>(Kind.class);
-    private boolean isKnownBeforeSending;
+    private boolean requestedStatusFirst;
     private boolean inlinesSnapshotData;
     private int failingPeerUpdates;
     private long lastNanos = System.nanoTime();
@@ -74,7 +74,7 @@ final class NodeRequests extends Awaited {
     }
 
     /** Wraps the API handler to record requests and inject failures. */
-    Handler before(Handler api) {
+    Handler intercept(Handler api) {
         return new Handler.Wrapper(api) {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
@@ -84,12 +84,12 @@ final class NodeRequests extends Awaited {
                     return super.handle(request, response, callback);
                 }
                 boolean fails = kind == Kind.PEERS && nextPeerUpdateFails();
-                begun(kind, request);
+                onRequest(kind, request);
                 if (fails) {
                     Response.writeError(request, response, callback, HttpStatus.INTERNAL_SERVER_ERROR_500);
                     return true;
                 }
-                boolean isCorrupted = kind == Kind.READ && isInvalidFrameDue.get();
+                boolean isCorrupted = kind == Kind.READ && invalidFramePending.get();
                 return super.handle(request, isCorrupted ? withInvalidFrame(request, response) : response, callback);
             }
         };
@@ -101,7 +101,7 @@ final class NodeRequests extends Awaited {
             @Override
             public void write(boolean last, ByteBuffer content, Callback callback) {
                 if ("application/octet-stream".equals(getHeaders().get(HttpHeader.CONTENT_TYPE))
-                        && isInvalidFrameDue.getAndSet(false)) {
+                        && invalidFramePending.getAndSet(false)) {
                     Callback rest = Callback.from(() -> super.write(last, content, callback), callback::failed);
                     super.write(false, ByteBuffer.wrap(INVALID_FRAME), rest);
                 } else {
@@ -113,10 +113,10 @@ final class NodeRequests extends Awaited {
 
     /** Forces the node to reconnect and sends it an invalid frame. Returns false on timeout. */
     boolean deliverInvalidFrame(Duration timeout) throws InterruptedException {
-        isInvalidFrameDue.set(true);
-        boolean isDelivered = cutAndAwait(Kind.READ, timeout) && await(timeout, () -> !isInvalidFrameDue.get());
-        isInvalidFrameDue.set(false);
-        return isDelivered;
+        invalidFramePending.set(true);
+        boolean delivered = abortAndAwaitRetry(Kind.READ, timeout) && await(timeout, () -> !invalidFramePending.get());
+        invalidFramePending.set(false);
+        return delivered;
     }
 
     /** Fails the next {@code count} peer updates with status 500. */
@@ -133,26 +133,26 @@ final class NodeRequests extends Awaited {
         return inlinesSnapshotData;
     }
 
-    private void begun(Kind kind, Request request) {
+    private void onRequest(Kind kind, Request request) {
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         synchronized (this) {
-            isKnownBeforeSending |= kind == Kind.STATUS && count(Kind.SEND) == 0;
+            requestedStatusFirst |= kind == Kind.STATUS && count(Kind.SEND) == 0;
             if (kind == Kind.READ) {
                 HttpURI uri = request.getHttpURI();
                 inlinesSnapshotData = uri != null && "snapshot-data=inline".equals(uri.getQuery());
             }
             counts.merge(kind, 1, Integer::sum);
-            of(kind).add(connection);
+            connections(kind).add(connection);
             lastNanos = System.nanoTime();
             notifyAll();
         }
         Request.addCompletionListener(request, failure -> {
-            of(kind).remove(connection);
+            connections(kind).remove(connection);
             changed();
         });
     }
 
-    private Set<EndPoint> of(Kind kind) {
+    private Set<EndPoint> connections(Kind kind) {
         return open.getOrDefault(kind, Set.of());
     }
 
@@ -162,13 +162,13 @@ final class NodeRequests extends Awaited {
     }
 
     /** Returns true if the node has made any request. */
-    synchronized boolean hasBegun() {
+    synchronized boolean hasRequests() {
         return counts.values().stream().anyMatch(count -> count > 0);
     }
 
     /** Returns true if the node requested the status before sending its first message. */
-    synchronized boolean isKnownBeforeSending() {
-        return isKnownBeforeSending;
+    synchronized boolean requestedStatusFirst() {
+        return requestedStatusFirst;
     }
 
     /** Returns the {@link System#nanoTime} at which the latest request started. */
@@ -178,7 +178,7 @@ final class NodeRequests extends Awaited {
 
     /** Returns true if a request of the given kind is in flight. */
     boolean isOpen(Kind kind) {
-        return !of(kind).isEmpty();
+        return !connections(kind).isEmpty();
     }
 
     /** Returns true if any request is in flight. */
@@ -190,23 +190,23 @@ final class NodeRequests extends Awaited {
      * Aborts the in-flight requests of the given kind and waits for the node to retry. Returns false if there were
      * none, or on timeout.
      */
-    boolean cutAndAwait(Kind kind, Duration timeout) throws InterruptedException {
+    boolean abortAndAwaitRetry(Kind kind, Duration timeout) throws InterruptedException {
         if (!isOpen(kind)) {
             return false;
         }
         int before = count(kind);
-        cut(kind);
+        abort(kind);
         return await(timeout, () -> count(kind) > before);
     }
 
-    private void cut(Kind kind) {
-        of(kind).forEach(EndPoint::close);
+    private void abort(Kind kind) {
+        connections(kind).forEach(EndPoint::close);
     }
 
     /** Closes the connections of all in-flight requests. */
-    void cut() {
+    void abortAll() {
         for (Kind kind : Kind.values()) {
-            cut(kind);
+            abort(kind);
         }
     }
 }

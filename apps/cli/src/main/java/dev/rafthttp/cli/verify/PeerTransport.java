@@ -22,11 +22,11 @@ import java.util.concurrent.CompletionStage;
 
 /** Connects one simulated peer to the node over a real transport. Thread-safe. */
 final class PeerTransport implements RaftCallback, AutoCloseable {
-    private static final Duration AFTER_REFUSAL = Duration.ofSeconds(1);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private final MemberId id;
     private final MemberId node;
-    private final Script script;
+    private final MessageHandler handler;
     private final NodePeer peer;
     private final SidecarOptions options;
     private volatile JettyRaftTransport transport;
@@ -34,16 +34,16 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
     private volatile boolean isNodeRemoved;
 
     /** Handles the messages that a peer receives from the node. */
-    interface Script {
+    interface MessageHandler {
         /** Processes a message. The contract is the same as for {@link RaftCallback#process}. */
-        CompletionStage<Void> take(PeerTransport at, Message message);
+        CompletionStage<Void> onMessage(PeerTransport receiver, Message message);
     }
 
     /** @param options the options of the node's sidecar */
-    PeerTransport(NodePeer peer, SidecarOptions options, Script script) {
+    PeerTransport(NodePeer peer, SidecarOptions options, MessageHandler handler) {
         this.id = peer.id();
         this.node = options.member();
-        this.script = script;
+        this.handler = handler;
         this.peer = peer;
         this.options = options;
         transport = newTransport();
@@ -55,7 +55,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
                 .advertisedUrls(peer.urls())
                 .peerDialect(options.cluster().dialect())
                 .serverVersion(options.cluster().version())
-                .closeTimeout(AFTER_REFUSAL)
+                .closeTimeout(CLOSE_TIMEOUT)
                 .snapshotReceiver(
                         new FileSnapshotStore(options.storage().snapshotDir().resolveSibling("snapshots-of-" + id)));
         for (URI url : peer.urls()) {
@@ -81,7 +81,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
             transport.start();
         } catch (UncheckedIOException e) {
             throw new CannotRunException(
-                    "peer " + id + " is simulated by this command, and must have a free URL of this machine: "
+                    "cannot start simulated peer " + id + ", whose URL must be a free local address: "
                             + e.getMessage(),
                     e);
         }
@@ -113,7 +113,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
      * Returns the number of messages to the node that may have been lost or reordered: those that were dropped, are in
      * doubt, or used the pipeline.
      */
-    long irregularMessages() {
+    long lostOrReorderedMessages() {
         return transport.status().peers().stream()
                 .flatMap(each -> each.lanes().entrySet().stream())
                 .mapToLong(lane -> lane.getValue().inDoubt()
@@ -132,7 +132,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        return script.take(this, envelope.message());
+        return handler.onMessage(this, envelope.message());
     }
 
     @Override

@@ -7,9 +7,9 @@ import java.util.Optional;
 
 /** Checks for rules that are observable in the node's Raft messages. */
 final class RaftChecks {
-    static final String NO_RESPONSE = "It does not respond to its leader.";
-    static final String NO_LEADER = "It was not elected, although its peers voted for it.";
-    static final String BUSY = "Connections or leaderships were lost repeatedly. Is the machine too busy?";
+    static final String NO_RESPONSE = "The node did not respond to the leader.";
+    static final String NO_LEADER = "The node did not become leader although its peers voted for it.";
+    static final String BUSY = "Repeated elections or connection losses; the machine may be overloaded.";
 
     /** Maximum attempts per check. A check is retried if an election occurs while it runs. */
     static final int ATTEMPTS = 4;
@@ -23,7 +23,7 @@ final class RaftChecks {
     @FunctionalInterface
     private interface Loss {
         /** Injects the loss. Returns the reason to skip the check, or empty on success. */
-        Optional<String> cause(NodeFixture fixture) throws InterruptedException;
+        Optional<String> inject(NodeFixture fixture) throws InterruptedException;
     }
 
     private RaftChecks() {}
@@ -32,17 +32,17 @@ final class RaftChecks {
         SimulatedCluster cluster = fixture.cluster();
         for (int i = 0; i < ATTEMPTS; i++) {
             if (!cluster.lead(fixture.timeout())) {
-                return Verdict.failed("It did not respond to the heartbeats and the first append of a leader.");
+                return Verdict.failed("The node did not respond to the leader's heartbeats and first append.");
             }
-            long irregularMessages = cluster.first().irregularMessages();
-            boolean areAccepted = cluster.append(APPENDS, 1, APPENDS, fixture.timeout());
-            if (cluster.first().irregularMessages() == irregularMessages) {
+            long lostOrReorderedMessages = cluster.first().lostOrReorderedMessages();
+            boolean accepted = cluster.append(APPENDS, 1, APPENDS, fixture.timeout());
+            if (cluster.first().lostOrReorderedMessages() == lostOrReorderedMessages) {
                 if (cluster.rejections() > 0) {
                     return Verdict.failed(
-                            "It rejected appends that arrived in order, as if an earlier one were missing.");
+                            "The node rejected appends that were delivered in order.");
                 }
-                if (areAccepted) {
-                    return Verdict.passed("It accepted " + APPENDS + " appends in order.");
+                if (accepted) {
+                    return Verdict.passed("The node accepted " + APPENDS + " appends in order.");
                 }
             }
         }
@@ -50,29 +50,29 @@ final class RaftChecks {
     }
 
     static Verdict proposals(NodeFixture fixture) throws InterruptedException {
-        Optional<String> obstacle = proposeWithoutLeader(fixture);
-        if (obstacle.isPresent()) {
-            return Verdict.skipped(obstacle.get());
+        Optional<String> skipReason = proposeWithoutLeader(fixture);
+        if (skipReason.isPresent()) {
+            return Verdict.skipped(skipReason.get());
         }
         return fixture.cluster().lead(fixture.timeout())
-                ? Verdict.passed("It received a proposal without a leader, and then followed a new leader.")
-                : Verdict.failed("It received a proposal without a leader, and then ignored a new leader.");
+                ? Verdict.passed("The node followed a new leader while a proposal was pending.")
+                : Verdict.failed("The node ignored a new leader while a proposal was pending.");
     }
 
     static Verdict stale(NodeFixture fixture) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
-        Optional<String> obstacle = proposeWithoutLeader(fixture);
-        if (obstacle.isPresent()) {
-            return Verdict.skipped(obstacle.get());
+        Optional<String> skipReason = proposeWithoutLeader(fixture);
+        if (skipReason.isPresent()) {
+            return Verdict.skipped(skipReason.get());
         }
         int before = cluster.proposals();
-        if (!fixture.requests().cutAndAwait(Kind.READ, fixture.timeout()) || !cluster.lead(fixture.timeout())) {
+        if (!fixture.requests().abortAndAwaitRetry(Kind.READ, fixture.timeout()) || !cluster.lead(fixture.timeout())) {
             return Verdict.skipped(notRepeated(Kind.READ));
         }
         cluster.observe();
         return cluster.proposals() == before
-                ? Verdict.passed("It did not forward a proposal from an earlier session.")
-                : Verdict.failed("It forwarded a proposal from an earlier session to a new leader.");
+                ? Verdict.passed("The node did not forward a proposal from an earlier session.")
+                : Verdict.failed("The node forwarded a proposal from an earlier session to a new leader.");
     }
 
     /** Delivers a proposal while the node has no leader. Returns the reason to skip the check, or empty on success. */
@@ -82,12 +82,12 @@ final class RaftChecks {
             return Optional.of(NO_RESPONSE);
         }
         if (!cluster.fallSilent(fixture.timeout())) {
-            return Optional.of("It did not ask for votes when its leader was silent.");
+            return Optional.of("The node did not start an election after losing the leader.");
         }
-        long before = fixture.handedOver();
+        long before = fixture.delivered();
         cluster.propose();
-        if (!cluster.await(fixture.timeout(), () -> fixture.handedOver() > before)) {
-            return Optional.of("It read no messages.");
+        if (!cluster.await(fixture.timeout(), () -> fixture.delivered() > before)) {
+            return Optional.of("The node did not read any messages.");
         }
         // The proposal may still be in the node's socket buffer.
         cluster.observe();
@@ -97,14 +97,14 @@ final class RaftChecks {
     static Verdict unreachable(NodeFixture fixture) throws InterruptedException {
         return resends(
                 fixture,
-                "An entry was lost with its connection to the sidecar",
-                each -> each.requests().cutAndAwait(Kind.SEND, each.timeout())
+                "after its connection to the sidecar was aborted",
+                each -> each.requests().abortAndAwaitRetry(Kind.SEND, each.timeout())
                         ? Optional.empty()
                         : Optional.of(notRepeated(Kind.SEND)));
     }
 
     static Verdict drops(NodeFixture fixture) throws InterruptedException {
-        return resends(fixture, "The sidecar reported a follower as unreachable", each -> {
+        return resends(fixture, "after a follower was reported unreachable", each -> {
             each.cluster().first().close();
             each.cluster().observe();
             each.cluster().first().start();
@@ -113,7 +113,7 @@ final class RaftChecks {
     }
 
     static String notRepeated(Kind kind) {
-        return "It has no long " + kind + ", or did not recover when that broke.";
+        return "The node has no streaming " + kind + " request, or did not retry it.";
     }
 
     private static Verdict resends(NodeFixture fixture, String description, Loss loss) throws InterruptedException {
@@ -124,7 +124,7 @@ final class RaftChecks {
             }
             long last = cluster.lastIndex();
             // A new leader appends an entry at the start of its term.
-            if (!cluster.follow(Follower.GOOD, fixture.timeout()) || !isExtended(cluster, last, fixture.timeout())) {
+            if (!cluster.follow(Follower.GOOD, fixture.timeout()) || !awaitEntryAfter(cluster, last, fixture.timeout())) {
                 return Verdict.skipped(NO_LEADER);
             }
             long term = cluster.term();
@@ -140,40 +140,40 @@ final class RaftChecks {
     private static Verdict afterLoss(NodeFixture fixture, String description, Loss loss) throws InterruptedException {
         SimulatedCluster cluster = fixture.cluster();
         Duration timeout = fixture.timeout();
-        if (!isProposed(cluster, timeout)) {
-            return Verdict.skipped("It accepts no forwarded proposals, so no entry could be lost.");
+        if (!proposeAndAwaitReplication(cluster, timeout)) {
+            return Verdict.skipped("The node does not accept forwarded proposals, which this check requires.");
         }
         long match = cluster.lastIndex();
         cluster.become(Follower.SILENT);
-        if (!isProposed(cluster, timeout) || !cluster.await(timeout, () -> cluster.committed() > match)) {
-            return Verdict.skipped("It did not replicate an entry to both peers.");
+        if (!proposeAndAwaitReplication(cluster, timeout) || !cluster.await(timeout, () -> cluster.committed() > match)) {
+            return Verdict.skipped("The node did not replicate an entry to both peers.");
         }
-        Optional<String> obstacle = loss.cause(fixture);
-        if (obstacle.isPresent()) {
-            return Verdict.skipped(obstacle.get());
+        Optional<String> skipReason = loss.inject(fixture);
+        if (skipReason.isPresent()) {
+            return Verdict.skipped(skipReason.get());
         }
         cluster.become(Follower.SILENT);
         if (!cluster.await(timeout, () -> cluster.heartbeats() >= HEARTBEATS)) {
-            return Verdict.skipped("It sent no heartbeats.");
+            return Verdict.skipped("The node sent no heartbeats.");
         }
         cluster.become(Follower.HEARTBEATS_ONLY);
         if (!cluster.await(timeout, () -> !cluster.toFirst().isEmpty())) {
-            return Verdict.failed(description + ", and it did not resend the entry.");
+            return Verdict.failed("The node did not resend a lost entry " + description + ".");
         }
         return cluster.toFirst().get(0).getIndex() <= match
-                ? Verdict.passed(description + ", and it resent the entry.")
-                : Verdict.failed(description + ", and it continued as if the follower had the entry.");
+                ? Verdict.passed("The node resent a lost entry " + description + ".")
+                : Verdict.failed("The node skipped a lost entry " + description + ".");
     }
 
     /** Proposes an entry to the node. Returns true if the node replicates it in time. */
-    private static boolean isProposed(SimulatedCluster cluster, Duration timeout) throws InterruptedException {
+    private static boolean proposeAndAwaitReplication(SimulatedCluster cluster, Duration timeout) throws InterruptedException {
         long last = cluster.lastIndex();
         cluster.propose();
-        return isExtended(cluster, last, timeout);
+        return awaitEntryAfter(cluster, last, timeout);
     }
 
     /** Waits until the node has sent an entry beyond index {@code last} to the first peer. */
-    private static boolean isExtended(SimulatedCluster cluster, long last, Duration timeout)
+    private static boolean awaitEntryAfter(SimulatedCluster cluster, long last, Duration timeout)
             throws InterruptedException {
         return cluster.await(
                 timeout,

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** Checks for rules that are observable in the node's API requests. */
 final class RequestChecks {
     /** Must exceed both the client's reconnect backoff and the leader's heartbeat interval. */
-    private static final Duration SILENCE = Duration.ofSeconds(3);
+    private static final Duration SILENCE_THRESHOLD = Duration.ofSeconds(3);
 
     /** Enough failures that the leader sends heartbeats before the peer update succeeds. */
     private static final int FAILED_PEER_UPDATES = 3;
@@ -20,9 +20,9 @@ final class RequestChecks {
     private RequestChecks() {}
 
     static Verdict identity(NodeFixture fixture) {
-        return fixture.requests().isKnownBeforeSending()
-                ? Verdict.passed("It requested the sidecar's status before it sent a message.")
-                : Verdict.failed("It sent messages before any " + Kind.STATUS + ".");
+        return fixture.requests().requestedStatusFirst()
+                ? Verdict.passed("The node requested the sidecar status before sending messages.")
+                : Verdict.failed("The node sent messages before requesting " + Kind.STATUS + ".");
     }
 
     static Verdict reconnect(NodeFixture fixture) throws InterruptedException {
@@ -31,16 +31,16 @@ final class RequestChecks {
         }
         List<Kind> open = openRequests(fixture);
         for (Kind kind : open) {
-            if (!fixture.requests().cutAndAwait(kind, fixture.timeout())) {
-                return Verdict.failed("It did not repeat " + kind + " when the connection broke.");
+            if (!fixture.requests().abortAndAwaitRetry(kind, fixture.timeout())) {
+                return Verdict.failed("The node did not retry " + kind + " after its connection was aborted.");
             }
             if (!fixture.cluster().lead(fixture.timeout())) {
-                return Verdict.failed("It repeated " + kind + ", but no longer responds to its leader.");
+                return Verdict.failed("The node retried " + kind + " but stopped responding to the leader.");
             }
         }
         return open.isEmpty()
-                ? Verdict.skipped("It has no long request.")
-                : Verdict.passed("It repeated these requests when their connections broke: " + names(open) + ".");
+                ? Verdict.skipped("The node has no streaming requests.")
+                : Verdict.passed("The node retried each aborted request: " + names(open) + ".");
     }
 
     static Verdict session(NodeFixture fixture) throws InterruptedException {
@@ -50,16 +50,16 @@ final class RequestChecks {
         NodeRequests requests = fixture.requests();
         Map<Kind, Integer> before = new EnumMap<>(Kind.class);
         openRequests(fixture).forEach(kind -> before.put(kind, requests.count(kind)));
-        if (!requests.cutAndAwait(Kind.EVENTS, fixture.timeout())) {
+        if (!requests.abortAndAwaitRetry(Kind.EVENTS, fixture.timeout())) {
             return Verdict.skipped(RaftChecks.notRepeated(Kind.EVENTS));
         }
-        boolean areRepeated = requests.await(fixture.timeout(), () -> {
+        boolean allRetried = requests.await(fixture.timeout(), () -> {
             before.entrySet().removeIf(each -> requests.count(each.getKey()) > each.getValue());
             return before.isEmpty();
         });
-        return areRepeated
-                ? Verdict.passed("It repeated all its requests when " + Kind.EVENTS + " broke.")
-                : Verdict.failed(Kind.EVENTS + " broke, and it did not repeat " + names(before.keySet()) + ".");
+        return allRetried
+                ? Verdict.passed("The node reopened all requests after " + Kind.EVENTS + " was aborted.")
+                : Verdict.failed("The node did not reopen " + names(before.keySet()) + " after " + Kind.EVENTS + " was aborted.");
     }
 
     static Verdict invalid(NodeFixture fixture) throws InterruptedException {
@@ -69,11 +69,11 @@ final class RequestChecks {
         NodeRequests requests = fixture.requests();
         int sessions = requests.count(Kind.READ);
         if (!requests.deliverInvalidFrame(fixture.timeout())) {
-            return Verdict.skipped("It does not read frames from " + Kind.READ + ".");
+            return Verdict.skipped("The node does not read frames from " + Kind.READ + ".");
         }
         return fixture.cluster().lead(fixture.timeout()) && requests.count(Kind.READ) == sessions + 1
-                ? Verdict.passed("It skipped an invalid message, and responded to the next ones.")
-                : Verdict.failed("It stopped reading its response after an invalid message.");
+                ? Verdict.passed("The node skipped an invalid message and processed subsequent messages.")
+                : Verdict.failed("The node stopped reading messages after an invalid one.");
     }
 
     private static List<Kind> openRequests(NodeFixture fixture) {
@@ -90,7 +90,7 @@ final class RequestChecks {
         NodeRequests requests = fixture.requests();
         SimulatedCluster cluster = fixture.cluster();
         if (requests.count(Kind.PEERS) == 0) {
-            return Verdict.skipped("It sets no peers, so the sidecar's options must list them.");
+            return Verdict.skipped("The node does not set peers through the API.");
         }
         if (!cluster.lead(fixture.timeout())) {
             return Verdict.skipped(RaftChecks.NO_RESPONSE);
@@ -103,17 +103,17 @@ final class RequestChecks {
         requests.failPeerUpdates(FAILED_PEER_UPDATES);
         fixture.restartWithoutPeers();
         if (!requests.await(fixture.timeout(), () -> requests.count(Kind.PEERS) > before + FAILED_PEER_UPDATES)) {
-            boolean hasTried = requests.count(Kind.PEERS) > before;
+            boolean attempted = requests.count(Kind.PEERS) > before;
             requests.failPeerUpdates(0);
             fixture.restart();
             return Verdict.failed(
-                    hasTried
-                            ? "It did not retry " + Kind.PEERS + " after status 500."
-                            : "It did not set its peers again after a sidecar restart.");
+                    attempted
+                            ? "The node did not retry " + Kind.PEERS + " after status 500."
+                            : "The node did not restore its peers after a sidecar restart.");
         }
         return fixture.sentToUnknownPeers() == 0
-                ? Verdict.passed("It set its peers again after a sidecar restart, and retried after status 500.")
-                : Verdict.failed("It sent messages to its peers before the sidecar had them.");
+                ? Verdict.passed("The node restored its peers after a restart and retried on status 500.")
+                : Verdict.failed("The node sent messages before the sidecar had accepted its peers.");
     }
 
     static Verdict removal(NodeFixture fixture) throws InterruptedException {
@@ -123,19 +123,19 @@ final class RequestChecks {
                 cluster.lead(fixture.timeout()) && cluster.follow(SimulatedCluster.Follower.GOOD, fixture.timeout());
         long start = System.nanoTime();
         if (!isLeading && !cluster.await(fixture.timeout(), () -> cluster.lastNanos() > start)) {
-            return Verdict.skipped("It sent nothing before its member was removed.");
+            return Verdict.skipped("The node was already silent before its removal.");
         }
         cluster.first().removeNode();
         // Waits for the node to disconnect. A node that stays connected passes if it is silent at the timeout.
-        boolean isGone =
+        boolean stopped =
                 cluster.await(fixture.timeout(), () -> !fixture.requests().isOpen() && isSilent(fixture));
-        return isGone || isSilent(fixture)
-                ? Verdict.passed("Its member was removed from the cluster, and it sent nothing more.")
-                : Verdict.failed("Its member was removed from the cluster, and it kept sending.");
+        return stopped || isSilent(fixture)
+                ? Verdict.passed("The node stopped sending after it was removed from the cluster.")
+                : Verdict.failed("The node kept sending after it was removed from the cluster.");
     }
 
     private static boolean isSilent(NodeFixture fixture) {
         long last = Math.max(fixture.cluster().lastNanos(), fixture.requests().lastNanos());
-        return System.nanoTime() - last > SILENCE.toNanos();
+        return System.nanoTime() - last > SILENCE_THRESHOLD.toNanos();
     }
 }

@@ -10,41 +10,41 @@ import java.util.Optional;
 enum Rule {
     IDENTITY(
             "The node checks the sidecar's identity before it sends a message.",
-            "its first message",
+            "the node's first message",
             RequestChecks::identity),
-    ORDER("Messages reach Raft in order.", "its responses to the appends of a leader", RaftChecks::order),
-    RECONNECT("The node reconnects when a request ends.", "it to repeat broken requests", RequestChecks::reconnect),
-    SESSION("When one request ends, all of them end.", "it to start a new session", RequestChecks::session),
+    ORDER("Messages reach Raft in order.", "the node to acknowledge appends", RaftChecks::order),
+    RECONNECT("The node reconnects when a request ends.", "the node to retry aborted requests", RequestChecks::reconnect),
+    SESSION("When one request ends, the node closes the whole session.", "the node to start a new session", RequestChecks::session),
     INVALID(
             "A message that cannot be decoded does not end the session.",
-            "it to skip an invalid message",
+            "the node to skip an invalid message",
             RequestChecks::invalid),
-    LARGE("A snapshot of any size reaches Raft with its data.", "it to read a large snapshot", SnapshotChecks::large),
+    LARGE("A snapshot of any size reaches Raft with its data.", "the node to read a large snapshot", SnapshotChecks::large),
     UNREACHABLE(
             "When a session ends, its recipients are reported to Raft as unreachable.",
-            "it to lead, and to resend a lost entry",
+            "the node to become leader and resend a lost entry",
             RaftChecks::unreachable),
     DROPS(
             "Messages that the sidecar drops are reported to Raft.",
-            "it to lead, and to resend a dropped entry",
+            "the node to become leader and resend a dropped entry",
             RaftChecks::drops),
     SNAPSHOT(
-            "Each snapshot is reported to Raft when it ends, also if the sidecar restarts.",
-            "it to accept --entries entries, to lead, and to send a snapshot",
+            "Every snapshot result is reported to Raft, even if the sidecar restarts.",
+            "the node to compact its log, become leader and send a snapshot",
             SnapshotChecks::report),
     PEERS(
-            "The node retries its peers until the sidecar has them, and messages to them wait.",
-            "it to set its peers at a new sidecar",
+            "The node retries peer updates and holds messages to new peers until an update succeeds.",
+            "the node to restore its peers after a sidecar restart",
             RequestChecks::peers),
     STALE(
-            "When a session ends, waiting proposals are discarded.",
-            "it to lose its leader and its session",
+            "When a session ends, pending proposals are discarded.",
+            "the node to lose its leader and its session",
             RaftChecks::stale),
     PROPOSALS(
             "A proposal that waits for a leader does not delay other messages.",
-            "it to lose its leader, and to follow a new one",
+            "the node to lose its leader and follow a new one",
             RaftChecks::proposals),
-    REMOVAL("A node whose member was removed from the cluster stops.", "it to stop", RequestChecks::removal);
+    REMOVAL("The node stops when it is removed from the cluster.", "the node to stop", RequestChecks::removal);
 
     static final String PAGE = "docs/reference/verify-node.md";
 
@@ -89,7 +89,7 @@ enum Rule {
         return PAGE + "#" + this;
     }
 
-    Verdict tryOn(NodeFixture fixture) throws InterruptedException {
+    Verdict runCheck(NodeFixture fixture) throws InterruptedException {
         return check.run(fixture);
     }
 

@@ -27,15 +27,15 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread-safe. All mutable state is guarded by {@code this}.
  */
-final class SimulatedCluster extends Awaited implements PeerTransport.Script, AutoCloseable {
+final class SimulatedCluster extends Awaited implements PeerTransport.MessageHandler, AutoCloseable {
     /** Well below any reasonable election timeout. */
     private static final long HEARTBEAT_MILLIS = 100;
 
     /** Time to wait for an append response before resending. */
-    private static final Duration RESEND = Duration.ofSeconds(1);
+    private static final Duration RESEND_TIMEOUT = Duration.ofSeconds(1);
 
     /** Long enough to span several of the node's heartbeat intervals. */
-    private static final Duration OBSERVATION = Duration.ofSeconds(1);
+    private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(1);
 
     private final long node;
     private final Map<PeerTransport, SimulatedPeer> peers = new LinkedHashMap<>();
@@ -105,7 +105,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
 
     /** Makes the first peer the leader of a new term. Returns true if the node follows it in time. */
     synchronized boolean lead(Duration timeout) throws InterruptedException {
-        Duration limit = isUnresponsive ? RESEND : timeout;
+        Duration limit = isUnresponsive ? RESEND_TIMEOUT : timeout;
         long deadline = System.nanoTime() + limit.toNanos();
         releaseSnapshots();
         startTerm(term + 1);
@@ -123,7 +123,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
 
     /** Waits for a fixed period while recording messages. Used to check that something does not happen. */
     void observe() throws InterruptedException {
-        await(OBSERVATION, () -> false);
+        await(OBSERVATION_PERIOD, () -> false);
     }
 
     /** Sends a snapshot at index 1, which the node has already committed. */
@@ -199,7 +199,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
             for (long after = from; after < to; after += perMessage) {
                 firstTransport.send(first.append(node, after, (int) Math.min(perMessage, to - after)));
             }
-            await(RESEND, () -> first.lastIndex() >= to || first.rejections() > rejections || term != ownTerm);
+            await(RESEND_TIMEOUT, () -> first.lastIndex() >= to || first.rejections() > rejections || term != ownTerm);
             if (first.lastIndex() > from) {
                 progressNanos = System.nanoTime();
             }
@@ -218,18 +218,18 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     }
 
     /** Transfers leadership to the node. Returns true if it becomes leader in time. */
-    synchronized boolean follow(Follower how, Duration timeout) throws InterruptedException {
+    synchronized boolean follow(Follower behavior, Duration timeout) throws InterruptedException {
         shareLog();
         role = Role.FOLLOWING;
         isNodeLeading = false;
-        become(how);
+        become(behavior);
         firstTransport.send(first.transferLeadership(node));
         return await(timeout, () -> isNodeLeading);
     }
 
     /** Sets the first peer's follower behavior and clears its recorded messages. */
-    synchronized void become(Follower how) {
-        follower = how;
+    synchronized void become(Follower behavior) {
+        follower = behavior;
         toFirst.clear();
     }
 
@@ -283,15 +283,15 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
     }
 
     @Override
-    public synchronized CompletionStage<Void> take(PeerTransport at, Message message) {
+    public synchronized CompletionStage<Void> onMessage(PeerTransport receiver, Message message) {
         lastNanos = System.nanoTime();
         notifyAll();
         // A MsgPreVote carries the sender's term plus one.
         long nodeTerm = message.getType() == MessageType.MsgPreVote ? message.getTerm() - 1 : message.getTerm();
         switch (message.getType()) {
-            case MsgPreVote, MsgVote -> onCampaign(at, message, nodeTerm);
+            case MsgPreVote, MsgVote -> onCampaign(receiver, message, nodeTerm);
             case MsgApp, MsgHeartbeat, MsgSnap -> {
-                return onLeaderMessage(at, message);
+                return onLeaderMessage(receiver, message);
             }
             case MsgProp -> proposals++;
             case MsgAppResp, MsgHeartbeatResp -> {
@@ -311,22 +311,22 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         return RaftCallback.ACCEPTED;
     }
 
-    private void onCampaign(PeerTransport at, Message message, long nodeTerm) {
+    private void onCampaign(PeerTransport receiver, Message message, long nodeTerm) {
         hasCampaigned = true;
         if (role == Role.LEADING && message.getType() == MessageType.MsgPreVote) {
             // The node missed some heartbeats. The next one will restore its leader.
             return;
         }
-        peer(at).catchUp(message.getIndex(), message.getLogTerm());
+        peer(receiver).catchUp(message.getIndex(), message.getLogTerm());
         term = Math.max(term, nodeTerm);
         if (role == Role.FOLLOWING) {
-            peer(at).step(message).ifPresent(at::send);
+            peer(receiver).step(message).ifPresent(receiver::send);
         } else if (role == Role.LEADING) {
             startTerm(term + 1);
         }
     }
 
-    private CompletionStage<Void> onLeaderMessage(PeerTransport at, Message message) {
+    private CompletionStage<Void> onLeaderMessage(PeerTransport receiver, Message message) {
         if (message.getTerm() < term) {
             return RaftCallback.ACCEPTED;
         }
@@ -337,7 +337,7 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
         term = message.getTerm();
         isNodeLeading = true;
         committed = Math.max(committed, message.getCommit());
-        if (at == firstTransport) {
+        if (receiver == firstTransport) {
             toFirst.add(message);
         }
         if (message.getType() == MessageType.MsgSnap) {
@@ -345,19 +345,19 @@ final class SimulatedCluster extends Awaited implements PeerTransport.Script, Au
             pendingSnapshots.add(pending);
             return pending;
         }
-        Follower how = at == firstTransport ? follower : Follower.GOOD;
-        if (role == Role.FOLLOWING && responds(how, message)) {
-            if (how == Follower.EMPTY) {
+        Follower behavior = receiver == firstTransport ? follower : Follower.GOOD;
+        if (role == Role.FOLLOWING && responds(behavior, message)) {
+            if (behavior == Follower.EMPTY) {
                 first.resetLog(0, 0);
             }
-            peer(at).step(message).ifPresent(at::send);
+            peer(receiver).step(message).ifPresent(receiver::send);
         }
         return RaftCallback.ACCEPTED;
     }
 
-    private static boolean responds(Follower how, Message message) {
+    private static boolean responds(Follower behavior, Message message) {
         boolean isPlainHeartbeat = message.getType() == MessageType.MsgHeartbeat && message.getIndex() == 0;
-        return switch (how) {
+        return switch (behavior) {
             case GOOD -> true;
             case EMPTY -> isPlainHeartbeat || message.getIndex() > 0;
             case HEARTBEATS_ONLY -> isPlainHeartbeat;

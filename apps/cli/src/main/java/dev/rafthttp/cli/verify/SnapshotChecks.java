@@ -46,13 +46,13 @@ final class SnapshotChecks {
                 && cluster.await(timeout, () -> cluster.appendResponses() > responses);
         String snapshot = "a snapshot of " + LARGE_MIB + " MiB";
         if (!hasResponded || !cluster.lead(timeout) || requests.count(Kind.READ) > sessions) {
-            return Verdict.failed("It did not respond to " + snapshot + " within the same session.");
+            return Verdict.failed("The node did not respond to " + snapshot + " within the same session.");
         }
         return requests.inlinesSnapshotData()
                         || requests.await(timeout, () -> requests.count(Kind.SNAPSHOT_DATA) > dataRequests)
-                ? Verdict.passed("It received " + snapshot + " and responded.")
+                ? Verdict.passed("The node received " + snapshot + " and responded.")
                 : Verdict.failed(
-                        "It neither uses snapshot-data=inline nor requested the separate data of " + snapshot + ".");
+                        "The node did not request the data of " + snapshot + ", inline or separately.");
     }
 
     static Verdict report(NodeFixture fixture) throws InterruptedException {
@@ -70,8 +70,7 @@ final class SnapshotChecks {
                 return Verdict.skipped(RaftChecks.NO_LEADER);
             }
             if (!cluster.await(timeout, () -> firstSnapshot(cluster).isPresent())) {
-                return Verdict.skipped("It sent no snapshot to a follower without a log. If it has not compacted its"
-                        + " log yet, increase " + VerifyNodeCommand.ENTRIES + ".");
+                return Verdict.skipped("The node sent no snapshot to an empty follower. If it has not compacted its" + " log yet, increase " + VerifyNodeCommand.ENTRIES + ".");
             }
             long term = cluster.term();
             Verdict verdict = whilePending(fixture);
@@ -93,20 +92,20 @@ final class SnapshotChecks {
         cluster.become(Follower.EMPTY);
         cluster.observe();
         if (cluster.toFirst().stream().anyMatch(m -> m.getType() == MessageType.MsgApp && m.getIndex() >= index)) {
-            return Verdict.failed("It continued after a snapshot that the follower had not acknowledged.");
+            return Verdict.failed("The node resumed replication before its snapshot was acknowledged.");
         }
         cluster.become(Follower.EMPTY);
         cluster.releaseSnapshots();
         if (!cluster.await(fixture.timeout(), () -> firstSnapshot(cluster).isPresent())) {
-            return Verdict.failed("After a snapshot had arrived, it sent the follower only heartbeats.");
+            return Verdict.failed("The node did not resume replication after its snapshot was delivered.");
         }
         cluster.become(Follower.EMPTY);
         fixture.restart();
         // Release the first snapshot, or a retry with the same data would block behind it and go unnoticed.
         cluster.releaseSnapshots();
         return cluster.await(fixture.timeout(), () -> !cluster.toFirst().isEmpty())
-                ? Verdict.passed("It waited for the result of a snapshot, and continued when a restart lost another.")
-                : Verdict.failed("After a sidecar restart had lost a snapshot, it sent the follower only heartbeats.");
+                ? Verdict.passed("The node resumed replication after both a delivered and a lost snapshot.")
+                : Verdict.failed("The node did not resume replication after a snapshot was lost in a restart.");
     }
 
     private static Optional<Message> firstSnapshot(SimulatedCluster cluster) {

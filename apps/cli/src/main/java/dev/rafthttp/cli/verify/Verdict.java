@@ -5,9 +5,9 @@ import java.util.Locale;
 /**
  * The result of a check.
  *
- * @param seen the observed behavior, or the reason that the check was skipped
+ * @param detail the observed behavior, or the reason that the check was skipped
  */
-record Verdict(Kind kind, String seen) {
+record Verdict(Kind kind, String detail) {
     enum Kind {
         PASSED,
         FAILED,
@@ -19,15 +19,15 @@ record Verdict(Kind kind, String seen) {
         }
     }
 
-    static Verdict passed(String seen) {
-        return new Verdict(Kind.PASSED, seen);
+    static Verdict passed(String detail) {
+        return new Verdict(Kind.PASSED, detail);
     }
 
-    static Verdict failed(String seen) {
-        return new Verdict(Kind.FAILED, seen);
+    static Verdict failed(String detail) {
+        return new Verdict(Kind.FAILED, detail);
     }
 
-    static Verdict skipped(String why) {
-        return new Verdict(Kind.SKIPPED, why);
+    static Verdict skipped(String reason) {
+        return new Verdict(Kind.SKIPPED, reason);
     }
 }

@@ -28,15 +28,14 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp verify-node}: acts as a node's sidecar and checks the node against the client contract. */
 @Command(
         name = "verify-node",
-        description = "Run conformance checks against a node. Takes the options of the node's sidecar, which it"
-                + " replaces, and simulates the node's peers at their URLs.",
+        description = "Run conformance checks against a node. Replaces the node's sidecar, accepts the same options," + " and simulates the peers at their URLs.",
         exitCodeList = {
             "0:No check failed",
             "1:A check failed, none could run, or the command was interrupted",
             Commands.EXIT_2
         })
 @Examples("""
-        # Start this, and then the node of member 1.
+        # Run this command, then start the node as member 1.
         rafthttp verify-node --member-id 1 --cluster-id 1 --listen-node http://127.0.0.1:2411 \\
             --peer 1=http://127.0.0.1:2410 --peer 2=http://127.0.0.1:2420 \\
             --peer 3=http://127.0.0.1:2430 --timeout 10s
@@ -45,12 +44,12 @@ import picocli.CommandLine.Parameters;
 public final class VerifyNodeCommand implements Callable<Integer> {
     private static final String TIMEOUT = "--timeout";
     static final String ENTRIES = "--entries";
-    private static final int MOST_ENTRIES = 1_000_000;
+    private static final int MAX_ENTRIES = 1_000_000;
 
     /** Generous, because the user may start the node by hand. */
-    private static final Duration UNTIL_THE_NODE_COMES = Duration.ofMinutes(5);
+    private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(5);
 
-    private static final int LEAST_PEERS = 2;
+    private static final int MIN_PEERS = 2;
 
     private final PrintStream out;
     private final PrintStream err;
@@ -69,14 +68,14 @@ public final class VerifyNodeCommand implements Callable<Integer> {
             names = TIMEOUT,
             paramLabel = "DURATION",
             defaultValue = "10s",
-            description = "Time that the node has for each step. Must exceed its election timeout.")
+            description = "Time limit for each step. Must exceed the node's election timeout.")
     private Duration timeout = Duration.ZERO;
 
     @Option(
             names = ENTRIES,
             paramLabel = "N",
             defaultValue = "10000",
-            description = "Number of entries after which the node has taken a snapshot and compacted its log.")
+            description = "Number of entries to append so that the node snapshots and compacts its log.")
     private int entries;
 
     @Parameters(paramLabel = "RULE", arity = "0..*", description = "Rules to check. Default: all.")
@@ -101,34 +100,33 @@ public final class VerifyNodeCommand implements Callable<Integer> {
             }
             return 0;
         }
-        Set<Rule> chosen = chosen();
+        Set<Rule> selectedRules = selectedRules();
         if (timeout.isZero()) {
-            throw OptionException.invalid(TIMEOUT, 0, "more than 0");
+            throw OptionException.because(TIMEOUT, 0, "must be positive");
         }
-        if (entries < 1 || entries > MOST_ENTRIES) {
-            throw OptionException.invalid(ENTRIES, entries, "a number from 1 to " + MOST_ENTRIES);
+        if (entries < 1 || entries > MAX_ENTRIES) {
+            throw OptionException.because(ENTRIES, entries, "must be between 1 and " + MAX_ENTRIES);
         }
         SidecarOptions options = sidecar.options(new Listeners());
         sidecar.checkPlainAndDirect("verify-node", options.cluster());
-        if (options.cluster().peers().size() < LEAST_PEERS) {
+        if (options.cluster().peers().size() < MIN_PEERS) {
             throw OptionException.missing(
-                    "a member in --initial-cluster or --peer",
-                    "three members or more, of which this command simulates all but the node's");
+                    "members", "list at least three in --initial-cluster or --peer");
         }
         // The checks cause sidecar failures on purpose, so its warnings would be misleading.
         log.applyIfVerbose();
-        Thread stopper = interruptAtStop(Thread.currentThread());
+        Thread stopper = interruptOnStop(Thread.currentThread());
         try (NodeFixture fixture = new NodeFixture(options, timeout, entries)) {
             fixture.start();
-            return verify(fixture, options, chosen);
+            return verify(fixture, options, selectedRules);
         } catch (InterruptedException e) {
-            throw new CannotRunException("interrupted", e);
+            throw new CannotRunException("verification interrupted", e);
         } finally {
             stopper.interrupt();
         }
     }
 
-    private Thread interruptAtStop(Thread command) {
+    private Thread interruptOnStop(Thread command) {
         Thread stopper = new Thread(
                 () -> {
                     try {
@@ -145,44 +143,42 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         return stopper;
     }
 
-    private Set<Rule> chosen() {
-        Set<Rule> chosen = rules.isEmpty() ? EnumSet.allOf(Rule.class) : EnumSet.noneOf(Rule.class);
+    private Set<Rule> selectedRules() {
+        Set<Rule> selectedRules = rules.isEmpty() ? EnumSet.allOf(Rule.class) : EnumSet.noneOf(Rule.class);
         for (String name : rules) {
             String all = Stream.of(Rule.values()).map(Rule::toString).collect(Collectors.joining(", "));
-            chosen.add(Rule.named(name).orElseThrow(() -> OptionException.invalid("RULE", name, "one of " + all)));
+            selectedRules.add(Rule.named(name).orElseThrow(() -> OptionException.invalid("RULE", name, "one of " + all)));
         }
-        return chosen;
+        return selectedRules;
     }
 
-    private void waiting(String rule, String what) {
-        err.printf("%-8s  %-11s  for %s%n", "waiting", rule, what);
+    private void printProgress(String rule, String awaited) {
+        err.printf("%-8s  %-11s  for %s%n", "waiting", rule, awaited);
     }
 
     private void awaitNode(NodeFixture fixture, SidecarOptions options) throws InterruptedException {
-        String within = " within " + UNTIL_THE_NODE_COMES.toMinutes() + " minutes";
-        waiting(
+        String within = " within " + NODE_START_TIMEOUT.toMinutes() + " minutes";
+        printProgress(
                 "",
-                "a request of the node of member " + options.cluster().names().shown(options.member()) + " at "
-                        + options.api().listen() + ": start it");
-        if (!fixture.requests().await(UNTIL_THE_NODE_COMES, fixture.requests()::hasBegun)) {
-            throw new CannotRunException("no node has made a request" + within + ": is "
-                    + options.api().listen() + " the sidecar that it uses?");
+                "member " + options.cluster().names().shown(options.member()) + " to connect to " + options.api().listen() + " (start the node now)");
+        if (!fixture.requests().await(NODE_START_TIMEOUT, fixture.requests()::hasRequests)) {
+            throw new CannotRunException("no node connected" + within + "; check that the node uses the sidecar URL " + options.api().listen());
         }
-        waiting("", "the node to ask its silent peers for votes");
-        if (!fixture.cluster().fallSilent(UNTIL_THE_NODE_COMES)) {
-            throw new CannotRunException("the node has not asked its peers for votes" + within
-                    + ": is it a voter, and does it have the same member IDs as this command?");
+        printProgress("", "the node to start an election");
+        if (!fixture.cluster().fallSilent(NODE_START_TIMEOUT)) {
+            throw new CannotRunException("the node did not start an election" + within
+                    + "; check that it is a voter and uses the same member IDs as this command");
         }
     }
 
-    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> chosen) throws InterruptedException {
+    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> selectedRules) throws InterruptedException {
         awaitNode(fixture, options);
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
-        for (Rule rule : chosen) {
-            waiting(rule.toString(), rule.awaited());
-            Verdict verdict = rule.tryOn(fixture);
+        for (Rule rule : selectedRules) {
+            printProgress(rule.toString(), rule.awaited());
+            Verdict verdict = rule.runCheck(fixture);
             counts.merge(verdict.kind(), 1, Integer::sum);
-            out.printf("%-8s  %-11s  %s%n", verdict.kind(), rule, verdict.seen());
+            out.printf("%-8s  %-11s  %s%n", verdict.kind(), rule, verdict.detail());
             if (verdict.kind() == Kind.FAILED) {
                 out.printf("%-21s  Rule: %s%n%-21s  See %s%n", "", rule.text(), "", rule.page());
             }

@@ -10,11 +10,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BoundedLinesTest {
     @ParameterizedTest
     @ValueSource(strings = {"x", "["})
-    void shouldNameTheLineThatExceedsTheLimit(String filling) {
-        byte[] lines = ((filling + "\n").repeat(500) + filling.repeat(500)).getBytes(StandardCharsets.UTF_8);
+    void shouldReportLineNumberWhenLineExceedsLimit(String filler) {
+        byte[] lines = ((filler + "\n").repeat(500) + filler.repeat(500)).getBytes(StandardCharsets.UTF_8);
 
         assertThatIOException()
                 .isThrownBy(() -> new BoundedLines(new ByteArrayInputStream(lines), 1000).readAllBytes())
-                .withMessageStartingWith("line 501 would take more than 1000 bytes");
+                .withMessageStartingWith("line 501 is too large: parsing it would exceed the memory limit of 1000 bytes");
     }
 }

@@ -20,7 +20,7 @@ public class TraceReaderFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldReadOrNameThePlaceWhateverTheFileHas(byte[] input) {
+    void shouldParseInputOrReportErrorLocation(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -22,7 +22,7 @@ public class ConfigFileFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldReadOrSayWhatIsWrongWhateverTheFileHolds(byte[] input) {
+    void shouldParseInputOrThrowOptionException(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests the text and JSON log formats, including the escaping of untrusted input. */
 class LogsTest {
-    private static final String STRANGE = "said \"a\r\nb\u001b[31mc\u009b31m\u2028d\u202ee\u200ff\"";
+    private static final String UNTRUSTED_TEXT = "said \"a\r\nb\u001b[31mc\u009b31m\u2028d\u202ee\u200ff\"";
 
     private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
 
@@ -47,11 +47,11 @@ class LogsTest {
     }
 
     private static String line(boolean json) {
-        return line(event(STRANGE), json);
+        return line(event(UNTRUSTED_TEXT), json);
     }
 
     @Test
-    void shouldLeaveTheLogAloneWhenAProgramHasItsOwnFile() {
+    void shouldUseApplicationLogbackConfigWhenPresent() {
         LoggerContext context = new LoggerContext();
         Logs.Initial initial = new Logs.Initial();
         initial.setContext(context);
@@ -60,14 +60,14 @@ class LogsTest {
 
         assertThat(context.getLogger(Logger.ROOT_LOGGER_NAME).iteratorForAppenders())
                 .toIterable()
-                .as("the appenders of logback-test.xml")
+                .as("appenders from logback-test.xml")
                 .isNotEmpty()
                 .allMatch(appender -> appender.getClass().equals(ConsoleAppender.class));
     }
 
     @Test
-    void shouldLogOnlyWarningsToStandardErrorWhenNoOptionHasBeenRead(@TempDir Path folder) throws Exception {
-        Path program = Files.writeString(folder.resolve("Program.java"), """
+    void shouldLogOnlyWarningsBeforeOptionsAreParsed(@TempDir Path directory) throws Exception {
+        Path program = Files.writeString(directory.resolve("Program.java"), """
                 class Program {
                     public static void main(String[] arguments) {
                         org.slf4j.LoggerFactory.getLogger("early").info("fine");
@@ -86,8 +86,8 @@ class LogsTest {
     }
 
     @Test
-    void shouldSayTheSameInTextAndInJson() {
-        LoggingEvent event = event("b is away");
+    void shouldLogSameFieldsInTextAndJson() {
+        LoggingEvent event = event("b is unreachable");
 
         JsonObject object = JsonParser.parseString(line(event, true)).getAsJsonObject();
         String time = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSXXX")
@@ -109,7 +109,7 @@ class LogsTest {
     }
 
     @Test
-    void shouldWriteOneLineWithoutATerminalsCommandsWhenALineQuotesAnUntrustedClient() {
+    void shouldStripControlCharactersInTextFormat() {
         String text = line(false);
 
         assertThat(text.lines().findFirst().orElseThrow()).endsWith("peer said \"a b [31mc 31m d e f\"");
@@ -118,7 +118,7 @@ class LogsTest {
     }
 
     @Test
-    void shouldEscapeATerminalsCommandsWhenLinesAreObjects() {
+    void shouldEscapeControlCharactersInJsonFormat() {
         String text = line(true);
 
         assertThat(text.strip()).doesNotContainPattern("\\p{Cc}");
@@ -126,17 +126,17 @@ class LogsTest {
                         .getAsJsonObject()
                         .get("formattedMessage")
                         .getAsString())
-                .isEqualTo("peer " + STRANGE);
+                .isEqualTo("peer " + UNTRUSTED_TEXT);
     }
 
     @Test
-    void shouldLimitTheWarningsOfEachOfJettysLoggersAndOfNoOther() {
+    void shouldRateLimitOnlyJettyWarningsPerLogger() {
         Logs.JettyWarnings filter = new Logs.JettyWarnings(() -> 0);
         String parser = "org.eclipse.jetty.http.HttpParser";
         String hosts = "org.eclipse.jetty.util.HostPort";
 
         assertThat(Stream.of(parser, parser, hosts, "ours", "ours").filter(logger -> {
-                    LoggingEvent warning = event("a second Host");
+                    LoggingEvent warning = event("duplicate Host header");
                     warning.setLoggerName(logger);
                     return filter.decide(warning) != FilterReply.DENY;
                 }))

@@ -29,7 +29,7 @@ class InsertionTest {
     }
 
     @Test
-    void shouldGiveEachMemberARelayAndAPeerUrlOnLoopbackWhenThereAreSeveralHosts() {
+    void shouldPlanOneRelayPerMemberWhenHostsDiffer() {
         assertThat(String.join("\n", plan("b=https://[fd00::2]:2380 a=https://one:2380", 10_000)))
                 .startsWith("# Cluster ffffffffffffffff: a relay beside each member.")
                 .containsSubsequence(
@@ -44,18 +44,18 @@ class InsertionTest {
 
     @ParameterizedTest
     @CsvSource({
-        "a=http://x:1 b=http://x:2, 1, 'would need the ports [1, 2, 2, 3]'",
+        "a=http://x:1 b=http://x:2, 1, 'port conflict on the host of member a: [1, 2, 2, 3]'",
         "a=http://x:60000, 10000, port 70000",
         "a=http://x:1 b=http://x:2 c=http://y:1, 10, 3 members are on 2 hosts",
         "a=http://x:1 b=https://y:1, 10, http and https",
-        "a=http://x:1 a=http://y:1, 10, the same name",
-        "a=http://x:1 =http://y:1, 10, member b has no name",
-        "$(reboot)=http://x:1, 10, member a has no name that an option can spell",
-        "a=unix://x:1, 10, 0 peer URLs"
+        "a=http://x:1 a=http://y:1, 10, names are not unique",
+        "a=http://x:1 =http://y:1, 10, member b has no valid name",
+        "$(reboot)=http://x:1, 10, member a has no valid name",
+        "a=unix://x:1, 10, 0 http(s) peer URLs"
     })
-    void shouldSayWhyWhenThereIsNoPlan(String members, int offset, String why) {
+    void shouldRejectUnsupportedCluster(String members, int offset, String expected) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> plan(members, offset))
-                .withMessageContaining(why);
+                .withMessageContaining(expected);
     }
 }

@@ -65,7 +65,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldReachEveryMemberAtItsTargetWhenAlone() {
+    void shouldRouteAllMembersToTargetsWhenLocalIsUnset() {
         RelayOptions options = parse("$LAB --shutdown-grace=1.5s"
                 + " --targets=a=http://127.0.0.1:21380,b=http://127.0.0.1:21381,c=http://nowhere.invalid:11381");
 
@@ -82,7 +82,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldReachTheOthersAtTheirUplinksWhenBesideAMember() {
+    void shouldRouteOtherMembersToUplinksWhenLocalIsSet() {
         RelayOptions options = parse("$LAB $BESIDE --peer-compression=zstd --snapshot-rate=1MiB"
                 + " --snapshot-dir=uploads --max-snapshot-dir-bytes=0");
 
@@ -97,14 +97,14 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldFollowTheMembershipUnlessToldNotTo() {
+    void shouldFollowMembershipUnlessDisabled() {
         assertThat(parse("$ALONE").discovery()).isPresent();
         assertThat(parse("$ALONE --follow-members").discovery()).isPresent();
         assertThat(parse("$ALONE --follow-members=false").discovery()).isEmpty();
     }
 
     @Test
-    void shouldUseExplicitIdsWhenTheyCannotBeDerived() {
+    void shouldPreferExplicitIdsOverDerivedIds() {
         assertThat(parse("$ALONE --member-ids=c=1234abcd --cluster-id=fa382b6b47c3c31")
                         .members())
                 .extracting(member -> member.id().toString())
@@ -112,7 +112,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldAddTheOffsetToThePortWhenAMemberHasNoTarget() {
+    void shouldApplyPortOffsetWhenMemberHasNoTarget() {
         assertThat(parse("$LAB --targets=b=http://127.0.0.1:9 --target-port-offset=-1000")
                         .members())
                 .extracting(member -> member.nextHop().getPort())
@@ -120,7 +120,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldKeepAllFrontendsOfAMember() {
+    void shouldKeepAllFrontendsWhenMemberHasSeveralUrls() {
         RelayOptions options =
                 parse("--initial-cluster=a=http://127.0.0.1:1,a=http://127.0.0.1:2 --target-port-offset=10");
 
@@ -129,7 +129,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldLookTheClusterUpWhenThereIsNoInitialCluster() {
+    void shouldDiscoverClusterWhenInitialClusterIsUnset() {
         RelayArguments.Plan plan = new Parser().parse(expand("$BESIDE"));
 
         assertThat(plan.derived()).isEmpty();
@@ -146,7 +146,7 @@ class RelayArgumentsTest {
     }
 
     @Test
-    void shouldUseTlsOnlyToDialWhenItListensOnHttp() {
+    void shouldUseOutboundTlsOnlyWhenListeningOnHttp() {
         assertThat(parse("$LAB $LOCAL $CA --uplinks=a=https://a:443,c=https://c:443 --peer-proxy-url=http://proxy:3128")
                         .topology())
                 .returns("http", Topology::scheme)
@@ -156,45 +156,45 @@ class RelayArgumentsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-        ``                                   | --targets is missing: expected NAME=URL of a running member, or
+        ``                                   | missing --targets: specify NAME=URL of a running member, or
         --targets=a=http://a:1 --follow-members=false | --follow-members=false requires --initial-cluster
         --targets=a=http://a:1 --member-ids=a=1 | --member-ids requires --initial-cluster
-        --local=b --listen-uplink=http://a:1 --targets=a=http://a:2 | --targets "a": expected only the member in --local, b
-        $LAB                                 | --targets of a is missing: expected a=URL
+        --local=b --listen-uplink=http://a:1 --targets=a=http://a:2 | --targets "a": only the local member b may be listed
+        $LAB                                 | missing --targets entry for member a: add a=URL
         $LAB --targets=a=http://127.0.0.1:0  | its port is 0
-        $ALONE --targets=q=http://a:1        | --targets "q": expected a name in --initial-cluster: a, b, c
-        $LAB --local=z                       | --local "z": expected a name in --initial-cluster
+        $ALONE --targets=q=http://a:1        | --targets "q": unknown member; --initial-cluster lists a, b, c
+        $LAB --local=z                       | --local "z": unknown member
         $LAB --local=b                       | --local requires --listen-uplink
-        $LAB $LOCAL --uplinks=a=http://a:1   | --uplinks of c is missing: expected c=URL
-        $LOCAL --uplinks=a=http://a:1,a=http://a:2 | --uplinks "a": expected one URL for each name
+        $LAB $LOCAL --uplinks=a=http://a:1   | missing --uplinks entry for member c: add c=URL
+        $LOCAL --uplinks=a=http://a:1,a=http://a:2 | --uplinks "a": only one URL per member is allowed
         $ALONE --uplinks=a=http://a:1        | --uplinks requires --local
         $ALONE --snapshot-rate=1MiB          | --snapshot-rate requires --local
         $ALONE --peer-compression=zstd       | --peer-compression requires --local
         $ALONE --peer-checksums=on           | --peer-checksums on requires --local
         $BESIDE --peer-checksums=on --max-snapshot-dir-bytes=0 | on cannot be combined with --max-snapshot-dir-bytes 0
         $ALONE --member-ids=c=1234abcd       | --member-ids requires --cluster-id
-        $ALONE --cluster-id=1 --member-ids=b=2d1b1a9e7e94b7cb | --member-ids "b=2d1b1a9e7e94b7cb": another member has this ID
+        $ALONE --cluster-id=1 --member-ids=b=2d1b1a9e7e94b7cb | --member-ids "b=2d1b1a9e7e94b7cb": duplicate member ID
         $ALONE --forward-paths=nothing       | --forward-paths "nothing": expected
-        $LAB --target-port-offset=0          | --target-port-offset "0": expected a number from -65534 to 65534, and not 0
-        $LAB --target-port-offset=ten        | --target-port-offset "ten": expected a number from
-        $LAB --target-port-offset=54154      | expected one that gives [http://127.0.0.1:11382] a port from 1 to 65535
-        $LAB --target-port-offset=2          | --target-port-offset "http://127.0.0.1:11382": this process itself listens there
-        $ALONE --listen-node=http://127.0.0.1:11380 | this address is already used by --listen-node
-        $ALONE --targets=a=https://a:1       | --targets "https://a:1": expected http, or --peer-trusted-ca-file
-        $LAB $BESIDE $MUTUAL                 | --initial-cluster "http://127.0.0.1:11380": expected https, because
-        --initial-cluster=a=https://127.0.0.1:1 --targets=a=https://a:2 | expected http, or --peer-cert-file
-        --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT | --targets "http://a:2": expected https
-        --local=b --listen-uplink=http://0.0.0.0:2480 --targets=b=http://127.0.0.9:2480 | on http://0.0.0.0:2480 of --listen-uplink
+        $LAB --target-port-offset=0          | --target-port-offset "0": offset must be a nonzero integer between -65534 and 65534
+        $LAB --target-port-offset=ten        | --target-port-offset "ten": offset must be a nonzero integer
+        $LAB --target-port-offset=54154      | target port for [http://127.0.0.1:11382] is outside the range 1 to 65535
+        $LAB --target-port-offset=2          | --target-port-offset "http://127.0.0.1:11382": points back to this process
+        $ALONE --listen-node=http://127.0.0.1:11380 | address is already used by --listen-node
+        $ALONE --targets=a=https://a:1       | --targets "https://a:1": https requires --peer-trusted-ca-file
+        $LAB $BESIDE $MUTUAL                 | --initial-cluster "http://127.0.0.1:11380": scheme must be https when
+        --initial-cluster=a=https://127.0.0.1:1 --targets=a=https://a:2 | https requires --peer-cert-file
+        --initial-cluster=a=https://127.0.0.1:1 --targets=a=http://a:2 $CERT | --targets "http://a:2": scheme must be https
+        --local=b --listen-uplink=http://0.0.0.0:2480 --targets=b=http://127.0.0.9:2480 | on http://0.0.0.0:2480 (--listen-uplink)
         """)
-    void shouldNameTheOptionAndTheCauseOfAnError(String options, String expected) {
+    void shouldReportOptionAndCauseWhenInvalid(String options, String expected) {
         assertThat(new Parser().error(expand(options))).contains(expected).hasLineCount(1);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "localhost", "0.0.0.0", "[::ffff:127.0.0.1]"})
-    void shouldRejectALoopWhenATargetIsAFrontendInAnySpelling(String host) {
+    void shouldRejectTargetWhenAddressMatchesFrontend(String host) {
         assertThat(new Parser().error(expand("$ALONE --targets=a=http://" + host + ":11381")))
-                .isEqualTo("--targets \"http://" + host + ":11381\": this process itself listens there, on"
-                        + " http://127.0.0.1:11381 of --initial-cluster");
+                .isEqualTo("--targets \"http://" + host + ":11381\": points back to this process, which listens on"
+                        + " http://127.0.0.1:11381 (--initial-cluster)");
     }
 }

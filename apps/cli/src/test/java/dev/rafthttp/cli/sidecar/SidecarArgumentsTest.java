@@ -72,7 +72,7 @@ class SidecarArgumentsTest {
     }
 
     @Test
-    void shouldDeriveEtcdsIdsWhenMembersAreNamed() {
+    void shouldDeriveEtcdCompatibleIdsFromInitialCluster() {
         SidecarOptions.Cluster cluster = parse("$LAB").cluster();
 
         assertThat(cluster.self().id()).hasToString("2d1b1a9e7e94b7cb");
@@ -96,25 +96,25 @@ class SidecarArgumentsTest {
     }
 
     @Test
-    void shouldAdvertiseItsListenUrlsWhenNoPeerOptionHasItsId() {
+    void shouldAdvertiseListenUrlsWhenMemberIsNotListedAsPeer() {
         SidecarOptions options = parse("--member-id=1 --cluster-id=1 --listen-peer-urls=http://127.0.0.1:1");
 
         assertThat(options.cluster().self().advertised()).containsExactly(URI.create("http://127.0.0.1:1"));
     }
 
     @Test
-    void shouldNameDirectoriesAfterTheMemberByDefault() {
-        Path own = Path.of("./2d1b1a9e7e94b7cb.rafthttp");
+    void shouldDeriveDefaultDirectoriesFromMemberId() {
+        Path memberDirectory = Path.of("./2d1b1a9e7e94b7cb.rafthttp");
 
         assertThat(parse("$LAB").storage())
-                .isEqualTo(new Storage(own.resolve("state"), own.resolve("snapshots"), Storage.NO_QUOTA));
-        SidecarOptions given = parse("$LAB --state-dir=a --snapshot-source-dir=b --max-snapshot-dir-bytes=2TiB");
-        assertThat(given.storage()).isEqualTo(new Storage(Path.of("a"), own.resolve("snapshots"), 2L << 40));
-        assertThat(given.snapshotSourceDir()).contains(Path.of("b"));
+                .isEqualTo(new Storage(memberDirectory.resolve("state"), memberDirectory.resolve("snapshots"), Storage.NO_QUOTA));
+        SidecarOptions configured = parse("$LAB --state-dir=a --snapshot-source-dir=b --max-snapshot-dir-bytes=2TiB");
+        assertThat(configured.storage()).isEqualTo(new Storage(Path.of("a"), memberDirectory.resolve("snapshots"), 2L << 40));
+        assertThat(configured.snapshotSourceDir()).contains(Path.of("b"));
     }
 
     @Test
-    void shouldAcceptASocketPathUpToWhatJavaAccepts() throws IOException {
+    void shouldEnforceSocketPathLengthLimit() throws IOException {
         Path longest = Files.createDirectory(
                 directory.resolve("x".repeat(102 - directory.toString().length() - "//node.sock".length())));
 
@@ -128,7 +128,7 @@ class SidecarArgumentsTest {
     }
 
     @Test
-    void shouldUseTlsWithTheNode() {
+    void shouldConfigureTlsForApiAndCallback() {
         SidecarOptions options = parse("$LAB --listen-node=https://127.0.0.1:2381 --node-cert-file=" + files.certFile()
                 + " --node-key-file=" + files.keyFile() + " --callback-url=HTTPS://127.0.0.1:8080/take"
                 + " --node-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
@@ -140,48 +140,48 @@ class SidecarArgumentsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-        ``                                      | the member is missing: expected --name and --initial-cluster, or
-        --name=b                                | --initial-cluster is missing
-        --name=z --initial-cluster=a=http://a:1 | --name "z": expected a name in --initial-cluster: a
+        ``                                      | missing member identity: specify --name and --initial-cluster, or
+        --name=b                                | missing --initial-cluster
+        --name=z --initial-cluster=a=http://a:1 | --name "z": unknown member; --initial-cluster lists a
         --initial-cluster=a=http://a:1,b=b:2    | in "b=b:2", expected http(s)://HOST:PORT; its scheme is neither
         --initial-cluster=a=http://a:1,b        | in "b", expected NAME=URL
-        --name=a --initial-cluster=a=http://a:1,b=http://a:1 | --initial-cluster "b=http://a:1": this URL is listed twice
+        --name=a --initial-cluster=a=http://a:1,b=http://a:1 | --initial-cluster "b=http://a:1": duplicate URL
         $LAB --member-id=1                      | --name cannot be combined with --member-id, --cluster-id or --peer
-        --member-id=1 --peer=1=http://a:1       | --cluster-id is missing
+        --member-id=1 --peer=1=http://a:1       | missing --cluster-id
         --member-id=x                           | --member-id "x": expected 1 to 16 hexadecimal digits
         --peer=a=http://127.0.0.1               | --peer "a=http://127.0.0.1": expected http(s)://HOST:PORT; it has no port
         --member-id=a --cluster-id=1 --peer=z=http://a:1 | --peer "z": expected 1 to 16 hexadecimal digits
-        --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": no --peer has this ID (they have [1, 2])
-        --member-id=b --cluster-id=1 --peer=0B=http://a:1 --peer=b=http://a:2 | --peer "b": this is the same ID as 0B
+        --member-id=3 --cluster-id=1 --peer=1=http://a:1 --peer=2=http://a:2 | --member-id "3": not among the --peer IDs [1, 2]
+        --member-id=b --cluster-id=1 --peer=0B=http://a:1 --peer=b=http://a:2 | --peer "b": duplicate of ID 0B
         $LAB --peer-dialect=pull                | --peer-dialect "pull": expected one of
         $LAB --server-version=3.6               | --server-version "3.6": expected MAJOR.MINOR.PATCH
         $LAB --server-version=2.3.0             | --server-version: the server version is 2.3.0: expected at least 3.0.0
-        $LAB --listen-peer-urls=http://127.0.0.1:2381 | this address is already used by --listen-node
-        $LAB --listen-node=http://192.0.2.1:2381 | expected a loopback address, or --node-token-file
-        $LAB --listen-node=unix:$DIR/absent/n   | expected an existing directory
-        $LAB --listen-node=https://127.0.0.1:1  | https in --listen-node requires --node-cert-file
-        $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires https in --listen-node
+        $LAB --listen-peer-urls=http://127.0.0.1:2381 | address is already used by --listen-node
+        $LAB --listen-node=http://192.0.2.1:2381 | a non-loopback address requires --node-token-file
+        $LAB --listen-node=unix:$DIR/absent/n   | the socket directory must exist
+        $LAB --listen-node=https://127.0.0.1:1  | an https --listen-node requires --node-cert-file
+        $LAB --node-cert-file=a --node-key-file=b | --node-cert-file requires an https --listen-node
         $LAB --node-cert-file=a --node-key-file=b --listen-node=https://127.0.0.1:1 | --node-cert-file: certificate file a is not there
         $LAB --node-token-file=$DIR/absent      | --node-token-file "$DIR/absent": no such file
         $LAB --callback-url=ftp://x             | --callback-url "ftp://x": expected http(s)://HOST:PORT/PATH
-        $LAB --callback-url=http://localhost:2381/x | this process itself listens there, on http://127.0.0.1:2381 of --listen-node
-        $LAB --callback-url=http://127.0.0.2:1/x --listen-peer-urls=http://0.0.0.0:1 | of --listen-peer-urls
+        $LAB --callback-url=http://localhost:2381/x | points back to this process, which listens on http://127.0.0.1:2381 (--listen-node)
+        $LAB --callback-url=http://127.0.0.2:1/x --listen-peer-urls=http://0.0.0.0:1 | (--listen-peer-urls)
         $LAB --peer-unreachable-timeout=soon    | --peer-unreachable-timeout "soon": expected a duration such as
         $LAB --peer-unreachable-timeout=1ms     | --peer-unreachable-timeout: the unreachable timeout is 0.001s: expected 0.1s to
         $LAB --shutdown-grace=0                 | --shutdown-grace: the close timeout is 0s: expected 0.001s to
-        $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected bytes, or a whole number with KiB
+        $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected an integer with an optional unit
         $LAB --max-message-bytes=1TiB           | --max-message-bytes: the message limit is 1099511627776 bytes: expected 1024 to
-        $LAB --max-post-bytes=999999999999GiB   | --max-post-bytes "999999999999GiB": expected at most
+        $LAB --max-post-bytes=999999999999GiB   | --max-post-bytes "999999999999GiB": size exceeds the maximum
         $LAB --max-post-bytes=2MiB --max-message-bytes=1MiB | --max-post-bytes: the post limit is 2097152 bytes, above the message limit
         $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate is 31744 bytes per second: expected at least 32768
         $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: forward proxy "https://proxy:1" is not of the form
         $LAB --peer-checksums=on --peer-dialect=etcd | --peer-checksums on cannot be combined with --peer-dialect etcd
         $LAB --peer-client-cert-auth=yes        | --peer-client-cert-auth
         $LAB --peer-cert-file=a.pem             | --peer-cert-file requires --peer-key-file
-        $LAB_TLS                                | --initial-cluster "https://127.0.0.1:11380": expected http, or --peer-cert-file
-        $LAB $CERT                              | --initial-cluster "http://127.0.0.1:11380": expected https, because --peer-cert-file
-        $LAB_TLS $MUTUAL --listen-peer-urls=http://127.0.0.1:1 | expected https, because --peer-client-cert-auth is set
-        $LAB_TLS $CERT --listen-peer-urls=https://127.0.0.1:1,http://127.0.0.1:2 | "http://127.0.0.1:2": expected https
+        $LAB_TLS                                | --initial-cluster "https://127.0.0.1:11380": https requires --peer-cert-file
+        $LAB $CERT                              | --initial-cluster "http://127.0.0.1:11380": scheme must be https when --peer-cert-file
+        $LAB_TLS $MUTUAL --listen-peer-urls=http://127.0.0.1:1 | scheme must be https when --peer-client-cert-auth is set
+        $LAB_TLS $CERT --listen-peer-urls=https://127.0.0.1:1,http://127.0.0.1:2 | "http://127.0.0.1:2": scheme must be https
         $LAB_TLS --peer-client-cert-auth        | --peer-client-cert-auth requires --peer-cert-file
         $LAB_TLS $CERT --peer-client-cert-auth  | --peer-client-cert-auth requires --peer-trusted-ca-file
         $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-client-cert-auth
@@ -196,12 +196,12 @@ class SidecarArgumentsTest {
         $LAB_TLS $MUTUAL --peer-crl-file=$DIR/absent | --peer-crl-file: CRL file $DIR/absent is not there
         $LAB_TLS $CERT --peer-trusted-ca-file=$DIR/absent | --peer-trusted-ca-file: trusted CA file $DIR/absent is not there
         """)
-    void shouldNameTheOptionAndTheCauseOfAnError(String options, String expected) {
+    void shouldReportOptionAndCauseWhenInvalid(String options, String expected) {
         assertThat(error(options)).contains(expand(expected)).hasLineCount(1);
     }
 
     @Test
-    void shouldNameTheKeyOptionWhenTheKeyBelongsToAnotherCertificate() {
+    void shouldReportKeyOptionWhenKeyDoesNotMatchCertificate() {
         Path otherKey = new TestCa("ca").mutual(directory, "other", "127.0.0.1").keyFile();
 
         assertThat(error("$LAB_TLS --peer-cert-file=" + files.certFile() + " --peer-key-file=" + otherKey))
@@ -209,9 +209,9 @@ class SidecarArgumentsTest {
     }
 
     @Test
-    void shouldRejectACaForTheNodeWhenTheCallbackIsNotHttps() {
+    void shouldRejectNodeCaWhenCallbackIsNotHttps() {
         assertThat(error("$LAB --node-trusted-ca-file=" + files.trustedCaFile().orElseThrow()))
-                .isEqualTo("--node-trusted-ca-file requires https in --callback-url");
+                .isEqualTo("--node-trusted-ca-file requires an https --callback-url");
     }
 
     @ParameterizedTest
@@ -233,7 +233,7 @@ class SidecarArgumentsTest {
                 "--slow-delay --peer-proxy-url=http://user:hunter2@proxy:3128",
                 "--max-post-bytes=http://user:hunter2@proxy:3128"
             })
-    void shouldNeverEchoAPassword(String option) {
+    void shouldRedactPasswordsInErrors(String option) {
         assertThat(error("$LAB " + option)).doesNotContain("hunter2");
     }
 }

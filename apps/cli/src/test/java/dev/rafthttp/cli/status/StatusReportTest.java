@@ -19,7 +19,7 @@ class StatusReportTest {
     }
 
     @Test
-    void shouldNameTheLeaderAndTheLagWhenAFollowerIsPaused() {
+    void shouldShowLeaderAndLagWhenFollowerIsPaused() {
         StatusReport report =
                 report("{message: 'c does not respond'}, {message: 'c is behind by 360 entries, 12 s'}", """
                 state: led, leader: '1', term: 6, commit: 900, commitsPerSecond: 30.2, unreachable: [],
@@ -37,21 +37,21 @@ class StatusReportTest {
                 leader    a
                 term      6
                 commit    900, 30 entries/s
-                quorum    2 of 3 voters connected, 2 needed, 0 more may fail
+                quorum    2 of 3 voters connected, 2 needed, failure tolerance 0
                 election  2026-12-27T04:00:01Z, started by b: a won term 6
 
-                MEMBER  ID  STATE        MATCH  LAG                SENT TO IT  DROPPED
-                a       1   leader       -      -                  -           -
-                b       2   follower     900    0                  75          0
-                c       3   no response  540    360 entries, 12 s  9           6
+                MEMBER  ID  STATE        MATCH  LAG                SENT  DROPPED
+                a       1   leader       -      -                  -     -
+                b       2   follower     900    0                  75    0
+                c       3   no response  540    360 entries, 12 s  9     6
                 """);
     }
 
     @Test
-    void shouldClaimNothingWhenNoMessageHasPassed() {
+    void shouldOmitUnknownFieldsWhenNoMessagesWereSeen() {
         StatusReport report = report("", "state: unknown, unreachable: [], followers: [], elections: []");
 
         assertThat(report.problems()).isEmpty();
-        assertThat(report.text()).contains("leader   not known").doesNotContain("term", "quorum");
+        assertThat(report.text()).contains("leader   unknown").doesNotContain("term", "quorum");
     }
 }

@@ -19,7 +19,7 @@ final class FaultyGoNode {
     private static final Path CLIENT = Checkout.resolve("clients/go");
     private static final Path STORE = Checkout.resolve(MODULE).resolve("store.go");
 
-    private static final String CHOICE = """
+    private static final String FAULT_SELECTOR = """
             package sidecar
 
             import "os"
@@ -77,28 +77,28 @@ final class FaultyGoNode {
     private FaultyGoNode() {}
 
     /** Builds the executable in the given directory and returns its path. */
-    static Path build(Path folder) throws IOException, InterruptedException {
+    static Path build(Path directory) throws IOException, InterruptedException {
         JsonObject replace = new JsonObject();
         replace.addProperty(
                 CLIENT.resolve("choice.go").toString(),
-                Files.writeString(folder.resolve("choice.go"), CHOICE).toString());
+                Files.writeString(directory.resolve("choice.go"), FAULT_SELECTOR).toString());
         for (Map.Entry<Path, Map<String, String>> file : CHANGES.entrySet()) {
             String source = Files.readString(file.getKey());
             for (Map.Entry<String, String> change : file.getValue().entrySet()) {
                 assertThat(source).containsOnlyOnce(change.getKey());
                 source = source.replace(change.getKey(), change.getValue());
             }
-            Path changed = folder.resolve(file.getKey().getFileName());
+            Path changed = directory.resolve(file.getKey().getFileName());
             replace.addProperty(
                     file.getKey().toString(), Files.writeString(changed, source).toString());
         }
         JsonObject overlay = new JsonObject();
         overlay.add("Replace", replace);
-        Path program = folder.resolve("faulty-go-raft");
+        Path program = directory.resolve("faulty-go-raft");
         Toolchains.go(
                         MODULE,
                         "build",
-                        "-overlay=" + Files.writeString(folder.resolve("overlay.json"), overlay.toString()),
+                        "-overlay=" + Files.writeString(directory.resolve("overlay.json"), overlay.toString()),
                         "-o=" + program,
                         ".")
                 .check();

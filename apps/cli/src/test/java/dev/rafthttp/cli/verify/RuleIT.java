@@ -32,8 +32,8 @@ import picocli.CommandLine.Mixin;
 /** Verifies that each check fails only for the node that violates its rule. */
 @Tag("nodes")
 class RuleIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
-    private static final Duration UNTIL_THE_NODE_COMES = Duration.ofMinutes(3);
+    private static final Duration STEP_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration NODE_START_TIMEOUT = Duration.ofMinutes(3);
     private static final int ENTRIES = 1_200;
 
     /** The checks are mostly idle, so several can run on two cores. */
@@ -41,27 +41,27 @@ class RuleIT {
 
     /** Contains the node logs, which are kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     @Test
-    void shouldFindOnlyTheRuleThatANodeBreaks() throws Exception {
-        Path program = FaultyGoNode.build(folder.toAbsolutePath());
-        ExecutorService atOnce = Executors.newFixedThreadPool(CONCURRENT_NODES);
+    void shouldFailOnlyViolatedRuleWhenNodeIsFaulty() throws Exception {
+        Path program = FaultyGoNode.build(directory.toAbsolutePath());
+        ExecutorService executor = Executors.newFixedThreadPool(CONCURRENT_NODES);
         try {
             Map<Rule, Future<Map<Rule, Verdict>>> runs = new EnumMap<>(Rule.class);
             for (Rule broken : Rule.values()) {
-                runs.put(broken, atOnce.submit(() -> verdicts(program, broken)));
+                runs.put(broken, executor.submit(() -> verdicts(program, broken)));
             }
             for (Map.Entry<Rule, Future<Map<Rule, Verdict>>> run : runs.entrySet()) {
                 Map<Rule, Verdict> verdicts = run.getValue().get();
                 assertThat(verdicts.entrySet())
-                        .as("a node that breaks %s: %s", run.getKey(), verdicts)
+                        .as("verdicts for a node that violates %s: %s", run.getKey(), verdicts)
                         .filteredOn(each -> each.getValue().kind() == Kind.FAILED)
                         .extracting(Map.Entry::getKey)
                         .containsExactly(run.getKey());
             }
         } finally {
-            atOnce.shutdownNow();
+            executor.shutdownNow();
         }
     }
 
@@ -82,33 +82,33 @@ class RuleIT {
                 .parse("--member-id=1 --cluster-id=1 --listen-node=" + urls.get(3) + " --peer=1=" + urls.get(0)
                         + " --peer=2=" + urls.get(1) + " --peer=3=" + urls.get(2));
         Map<Rule, Verdict> verdicts = new EnumMap<>(Rule.class);
-        try (NodeFixture fixture = new NodeFixture(options, PATIENCE, ENTRIES)) {
+        try (NodeFixture fixture = new NodeFixture(options, STEP_TIMEOUT, ENTRIES)) {
             fixture.start();
             ChildProcess node = start(program, broken, urls);
             try (node) {
-                assertThat(fixture.cluster().fallSilent(UNTIL_THE_NODE_COMES)).isTrue();
+                assertThat(fixture.cluster().fallSilent(NODE_START_TIMEOUT)).isTrue();
                 for (Rule rule : Rule.values()) {
                     // Skip large transfers, which would starve the other nodes. GoRaftIT covers the passing case.
                     if (rule != Rule.LARGE || broken == Rule.LARGE) {
-                        verdicts.put(rule, rule.tryOn(fixture));
+                        verdicts.put(rule, rule.runCheck(fixture));
                     }
                 }
-                System.out.println("a node that breaks " + broken + ": " + verdicts);
+                System.out.println("verdicts for a node that violates " + broken + ": " + verdicts);
             }
         }
         return verdicts;
     }
 
     private ChildProcess start(Path program, Rule broken, List<URI> urls) throws IOException {
-        Path own = Files.createDirectory(folder.resolve("node-" + broken));
+        Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + broken));
         return Command.of(
                         program,
                         "--id=1",
                         "--node=" + urls.get(3),
                         "--members=1=" + urls.get(0) + ",2=" + urls.get(1) + ",3=" + urls.get(2),
-                        "--data=" + own.resolve("data"),
+                        "--data=" + nodeDirectory.resolve("data"),
                         "--listen=" + urls.get(4).getAuthority())
                 .env("FAULT", broken)
-                .start(own.resolve("log"));
+                .start(nodeDirectory.resolve("log"));
     }
 }

@@ -56,7 +56,7 @@ class NodeRulesIT {
                     .isTrue();
             assertThat(verification.output())
                     .contains(
-                            "for the node to ask its silent peers for votes",
+                            "for the node to start an election",
                             "waiting   order",
                             "passed    order",
                             "passed    reconnect",
