@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CheckCommandTest {
@@ -78,6 +79,22 @@ class CheckCommandTest {
 
         assertThat(run("check", trace.toString())).isEqualTo(1);
         assertThat(err.toString(StandardCharsets.UTF_8)).contains(trace + ": line 2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "+999999999-01-01T00:00:00Z, timestamp +999999999-01-01T00:00:00Z is out of range",
+        "-999999999-01-01T00:00:00Z, timestamp -999999999-01-01T00:00:00Z is out of range",
+        "yesterday, invalid timestamp: expected ISO 8601 format"
+    })
+    void shouldReportFileAndLineWhenTimestampIsInvalid(String timestamp, String reason) throws IOException {
+        String line = LINE.formatted("MsgHeartbeat", 1);
+        Path trace = Files.writeString(
+                directory.resolve("invalid"), line + line.replace("2026-12-24T03:30:00Z", timestamp));
+
+        assertThat(run("check", trace.toString())).isEqualTo(1);
+        assertThat(err.toString(StandardCharsets.UTF_8).lines())
+                .containsExactly("rafthttp check: cannot read " + trace + ": line 2: " + reason);
     }
 
     private static String inGroup(long group, long leader) {

@@ -60,7 +60,7 @@ public final class CheckCommand implements Callable<Integer> {
             try (InputStream trace = file.equals("-") ? in : new FileInputStream(file)) {
                 TraceReader.read(
                         trace,
-                        (time, routed) -> checker.saw(routed.group(), routed.message(), time.toEpochMilli()),
+                        (routed, timeMillis) -> checker.saw(routed.group(), routed.message(), timeMillis),
                         gap -> err.println("rafthttp check: " + file + ": " + gap));
             } catch (FileNotFoundException e) {
                 err.println("rafthttp check: cannot read " + e.getMessage());

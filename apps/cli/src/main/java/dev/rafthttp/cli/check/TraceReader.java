@@ -14,8 +14,8 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /** Parses a trace in the JSON Lines format of {@code GET /v1/tap}. */
 final class TraceReader {
@@ -24,11 +24,11 @@ final class TraceReader {
     /**
      * Reads the whole trace. Tolerates a truncated last line, because tap may still be writing it.
      *
-     * @param messages receives each message and its timestamp
+     * @param messages receives each message and its timestamp in epoch milliseconds
      * @param gaps receives a description of each gap in the trace
      * @throws IOException if the trace cannot be read or contains an invalid line
      */
-    static void read(InputStream trace, BiConsumer<Instant, RoutedMessage> messages, Consumer<String> gaps)
+    static void read(InputStream trace, ObjLongConsumer<RoutedMessage> messages, Consumer<String> gaps)
             throws IOException {
         BufferedReader lines = new BufferedReader(new InputStreamReader(
                 new BoundedLines(trace, Runtime.getRuntime().maxMemory() / 2), StandardCharsets.UTF_8));
@@ -43,20 +43,29 @@ final class TraceReader {
                 } else if (json.has("time") && json.has("message")) {
                     Message message = MessageJson.parse(
                             StandardCharsets.UTF_8.encode(json.get("message").toString()));
-                    messages.accept(Instant.parse(json.get("time").getAsString()), routed(json, message));
+                    messages.accept(routed(json, message), epochMillis(json.get("time").getAsString(), number));
                 } else {
                     throw new IOException("line " + number + ": expected the fields time and message, or the field missed");
                 }
             } catch (JsonParseException
                     | IllegalArgumentException
                     | IllegalStateException
-                    | UnsupportedOperationException
-                    | DateTimeException e) {
+                    | UnsupportedOperationException e) {
                 if (!(e instanceof JsonParseException) || !line.startsWith("{") || lines.readLine() != null) {
                     throw new IOException("line " + number + " is not a valid trace record; record traces with tap --output", e);
                 }
                 gaps.accept("line " + number + " is truncated; ignoring it");
             }
+        }
+    }
+
+    private static long epochMillis(String timestamp, long lineNumber) throws IOException {
+        try {
+            return Instant.parse(timestamp).toEpochMilli();
+        } catch (DateTimeException e) {
+            throw new IOException("line " + lineNumber + ": invalid timestamp: expected ISO 8601 format", e);
+        } catch (ArithmeticException e) {
+            throw new IOException("line " + lineNumber + ": timestamp " + timestamp + " is out of range", e);
         }
     }
 
