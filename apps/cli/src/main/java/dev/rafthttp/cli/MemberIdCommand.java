@@ -13,7 +13,8 @@ import picocli.CommandLine.Option;
 /** {@code rafthttp member-id}: prints the member ID and the cluster ID, one per line. */
 @Command(
         name = "member-id",
-        description = "Print the member and cluster IDs that etcd derives from peer URLs. For members added after" + " bootstrap, use 'etcdctl member list' instead.",
+        description = "Print the member and cluster IDs that etcd derives from peer URLs. For members added after"
+                + " bootstrap, use 'etcdctl member list' instead.",
         exitCodeList = {"0:Success", Commands.EXIT_2})
 @Examples("""
         rafthttp member-id --name a --initial-cluster a=http://127.0.0.1:2380,b=http://127.0.0.1:2390

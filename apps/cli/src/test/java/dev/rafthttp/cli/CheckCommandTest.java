@@ -89,8 +89,8 @@ class CheckCommandTest {
     })
     void shouldReportFileAndLineWhenTimestampIsInvalid(String timestamp, String reason) throws IOException {
         String line = LINE.formatted("MsgHeartbeat", 1);
-        Path trace = Files.writeString(
-                directory.resolve("invalid"), line + line.replace("2026-12-24T03:30:00Z", timestamp));
+        Path trace =
+                Files.writeString(directory.resolve("invalid"), line + line.replace("2026-12-24T03:30:00Z", timestamp));
 
         assertThat(run("check", trace.toString())).isEqualTo(1);
         assertThat(err.toString(StandardCharsets.UTF_8).lines())

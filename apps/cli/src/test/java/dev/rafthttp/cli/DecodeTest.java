@@ -135,8 +135,9 @@ class DecodeTest {
         assertThat(errLines())
                 .singleElement()
                 .asString()
-                .matches("rafthttp decode: cannot decode .*cut: corrupt frame at offset 406: the capture ends within the frame that"
-                        + " begins at offset \\d+");
+                .matches(
+                        "rafthttp decode: cannot decode .*cut: corrupt frame at offset 406: the capture ends within the frame that"
+                                + " begins at offset \\d+");
     }
 
     @Test

@@ -113,7 +113,6 @@ class MainTest {
         assertThat(run("member-id", "--name=a", "--initial-cluster=" + LAB)).isZero();
 
         assertThat(errLines())
-                
                 .containsExactly(
                         "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_CALLBACK_URL",
                         "rafthttp member-id: warning: ignoring unrecognized environment variable RAFTHTTP_CONFIG",
@@ -231,8 +230,8 @@ class MainTest {
         assertThat(run("member-id", "--config-file", config, "--initial-cluster", LAB))
                 .isEqualTo(2);
         assertThat(errLines())
-                .containsExactly("rafthttp member-id: --config-file \"" + config
-                        + "\": line 2: unknown option initial-clutser");
+                .containsExactly(
+                        "rafthttp member-id: --config-file \"" + config + "\": line 2: unknown option initial-clutser");
     }
 
     @Test
@@ -367,7 +366,8 @@ class MainTest {
                 Commands.run(new String[] {"failing"}, environment, print(out), print(err), List.of(new Failing()));
 
         assertThat(status).isOne();
-        assertThat(errLines()).containsExactly("rafthttp failing: command failed: cannot start API: Too many open files");
+        assertThat(errLines())
+                .containsExactly("rafthttp failing: command failed: cannot start API: Too many open files");
     }
 
     @Test

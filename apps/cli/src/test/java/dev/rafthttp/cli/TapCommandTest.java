@@ -36,8 +36,8 @@ class TapCommandTest {
     private static final URI PEER = URI.create("http://127.0.0.1:9");
 
     private final URI localUrl = FreeUrls.next();
-    private final String message =
-            "{\"type\":\"MsgHeartbeat\",\"from\":\"%s\",\"to\":\"%s\",\"term\":\"7\"}".formatted(id(localUrl), id(PEER));
+    private final String message = "{\"type\":\"MsgHeartbeat\",\"from\":\"%s\",\"to\":\"%s\",\"term\":\"7\"}"
+            .formatted(id(localUrl), id(PEER));
     private final List<CountDownLatch> stops = new ArrayList<>();
     private final List<CompletableFuture<Integer>> commands = new ArrayList<>();
 

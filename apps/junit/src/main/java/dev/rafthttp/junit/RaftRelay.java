@@ -242,7 +242,8 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     }
 
     private String leader(String description, LongPredicate condition) {
-        long leader = awaitOrFail(description, () -> messages.awaitLeader(message -> condition.test(message.getFrom()), TIMEOUT))
+        long leader = awaitOrFail(
+                        description, () -> messages.awaitLeader(message -> condition.test(message.getFrom()), TIMEOUT))
                 .getFrom();
         return members.keySet().stream()
                 .filter(name -> id(name).value() == leader)
@@ -267,8 +268,8 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     private static Message awaitOrFail(String description, MessageWait waiting) {
         try {
             return waiting.await()
-                    .orElseThrow(
-                            () -> new AssertionError("timed out after " + TIMEOUT.toSeconds() + " s waiting for " + description));
+                    .orElseThrow(() -> new AssertionError(
+                            "timed out after " + TIMEOUT.toSeconds() + " s waiting for " + description));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError("interrupted while waiting for " + description, e);
@@ -293,7 +294,8 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
         long newViolations = safety.count() - violationsBefore;
         violationsBefore = safety.count();
         String diagnostics = "Reproduce the faults with -D" + SEED + "=" + seed + ". Recent messages:\n" + messages;
-        context.getExecutionException().ifPresent(failure -> failure.addSuppressed(new MessagesBeforeFailure(diagnostics)));
+        context.getExecutionException()
+                .ifPresent(failure -> failure.addSuppressed(new MessagesBeforeFailure(diagnostics)));
         if (newViolations > 0) {
             throw new AssertionError("Raft safety violations (" + newViolations + "):\n"
                     + safety.violations().stream()

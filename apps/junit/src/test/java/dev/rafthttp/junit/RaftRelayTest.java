@@ -140,7 +140,8 @@ class RaftRelayTest {
     /** Returns the type of the next message that b receives in the current term. */
     private static MessageType nextAtB() throws InterruptedException {
         while (true) {
-            Message next = Objects.requireNonNull(RECEIVED_BY_B.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "timed out waiting for a message");
+            Message next = Objects.requireNonNull(
+                    RECEIVED_BY_B.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS), "timed out waiting for a message");
             if (next.getTerm() == term) {
                 return next.getType();
             }

@@ -53,7 +53,7 @@ class InsertionIT {
                 for (EtcdMember member : cluster.members()) {
                     await().atMost(Duration.ofMinutes(2))
                             .untilAsserted(
-                                    () -> assertThat(status(member).stdout()).contains("no member is unreachable"));
+                                    () -> assertThat(status(member).stdout()).contains("No problems detected; the leader is"));
                 }
                 load.awaitMore(200, ClusterScenarios.PATIENCE);
             }

@@ -44,8 +44,8 @@ final class BoundedLines extends FilterInputStream {
                 default -> cost += BYTE_COST;
             }
             if (cost > maxBytes) {
-                throw new IOException(
-                        "line " + line + " is too large: parsing it would exceed the memory limit of " + maxBytes + " bytes (half of the heap)");
+                throw new IOException("line " + line + " is too large: parsing it would exceed the memory limit of "
+                        + maxBytes + " bytes (half of the heap)");
             }
         }
         return read;

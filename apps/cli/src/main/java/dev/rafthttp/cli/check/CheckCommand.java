@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp check}: checks Raft safety properties in a trace recorded by {@code tap}. */
 @Command(
         name = "check",
-        description = "Check Raft safety properties in a trace recorded by tap. Prints each violation with the two" + " conflicting messages.",
+        description = "Check Raft safety properties in a trace recorded by tap. Prints each violation with the two"
+                + " conflicting messages.",
         exitCodeList = {
             "0:No violations found",
             "1:A file is unreadable or is not a valid trace",

@@ -43,16 +43,19 @@ final class TraceReader {
                 } else if (json.has("time") && json.has("message")) {
                     Message message = MessageJson.parse(
                             StandardCharsets.UTF_8.encode(json.get("message").toString()));
-                    messages.accept(routed(json, message), epochMillis(json.get("time").getAsString(), number));
+                    messages.accept(
+                            routed(json, message), epochMillis(json.get("time").getAsString(), number));
                 } else {
-                    throw new IOException("line " + number + ": expected the fields time and message, or the field missed");
+                    throw new IOException(
+                            "line " + number + ": expected the fields time and message, or the field missed");
                 }
             } catch (JsonParseException
                     | IllegalArgumentException
                     | IllegalStateException
                     | UnsupportedOperationException e) {
                 if (!(e instanceof JsonParseException) || !line.startsWith("{") || lines.readLine() != null) {
-                    throw new IOException("line " + number + " is not a valid trace record; record traces with tap --output", e);
+                    throw new IOException(
+                            "line " + number + " is not a valid trace record; record traces with tap --output", e);
                 }
                 gaps.accept("line " + number + " is truncated; ignoring it");
             }

@@ -39,8 +39,8 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp decode}: prints the messages in a captured stream or snapshot. */
 @Command(
         name = "decode",
-        description =
-                "Print the messages in a captured stream or snapshot. Each line shows the offset, sender," + " recipient, type, term, index, entries, bytes and commit index.",
+        description = "Print the messages in a captured stream or snapshot. Each line shows the offset, sender,"
+                + " recipient, type, term, index, entries, bytes and commit index.",
         exitCodeList = {"0:Success", "1:The file is unreadable or corrupt", Commands.EXIT_2})
 @Examples("""
         rafthttp decode --stream message body.bin
@@ -173,7 +173,7 @@ public final class DecodeCommand implements Callable<Integer> {
     }
 
     private List<String> readNegotiatedExtensions(String name) {
-        
+
         try (InputStream file = Files.newInputStream(Path.of(name))) {
             HttpCapture http = new HttpCapture(file);
             if (http.isResponse()) {

@@ -32,7 +32,10 @@ public class ApiOptions {
                     + " host other than loopback requires --node-token-file.")
     private @Nullable URI listen;
 
-    @Option(names = TOKEN_FILE, paramLabel = "FILE", description = "Path to the bearer token that clients must present.")
+    @Option(
+            names = TOKEN_FILE,
+            paramLabel = "FILE",
+            description = "Path to the bearer token that clients must present.")
     private @Nullable TokenFile token;
 
     @Option(names = CERT_FILE, paramLabel = "FILE", description = "Path to the API's TLS certificate, in PEM.")
@@ -46,7 +49,11 @@ public class ApiOptions {
         URI url = Objects.requireNonNull(listen);
         if (url.getScheme().equals(SidecarAddress.UNIX)) {
             if (!ApiServer.takesSocket(Path.of(url.getPath()).resolveSibling(""))) {
-                throw OptionException.because(LISTEN_NODE, url, "the socket directory must exist and its path must not exceed " + ApiServer.MAX_UNIX_FOLDER_BYTES + " bytes");
+                throw OptionException.because(
+                        LISTEN_NODE,
+                        url,
+                        "the socket directory must exist and its path must not exceed "
+                                + ApiServer.MAX_UNIX_FOLDER_BYTES + " bytes");
             }
         } else if (token == null && !HttpUrl.isLoopback(url)) {
             throw OptionException.because(LISTEN_NODE, url, "a non-loopback address requires " + TOKEN_FILE);

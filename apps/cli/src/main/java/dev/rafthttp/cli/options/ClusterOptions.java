@@ -45,7 +45,10 @@ public class ClusterOptions {
     /** Throws {@link OptionException} if the name is not listed in {@code --initial-cluster}. */
     public final void checkName(String option, String name) {
         if (!initialCluster.names().contains(name)) {
-            throw OptionException.because(option, name, "unknown member; " + INITIAL_CLUSTER + " lists " + String.join(", ", initialCluster.names()));
+            throw OptionException.because(
+                    option,
+                    name,
+                    "unknown member; " + INITIAL_CLUSTER + " lists " + String.join(", ", initialCluster.names()));
         }
     }
 }

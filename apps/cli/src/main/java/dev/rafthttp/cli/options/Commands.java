@@ -94,7 +94,8 @@ public final class Commands {
         }
         if (!(spec.userObject() instanceof Callable<?> callable)) {
             throw OptionException.missing(
-                    "COMMAND", "specify one of " + String.join(", ", spec.subcommands().keySet()));
+                    "COMMAND",
+                    "specify one of " + String.join(", ", spec.subcommands().keySet()));
         }
         settings.check(spec, warnings);
         try {

@@ -78,7 +78,8 @@ public final class Help {
     /** Returns the description, followed by the default value if one is declared. */
     public static String description(ArgSpec argument) {
         String defaultValue = argument.defaultValue();
-        return String.join(" ", argument.description()) + (defaultValue == null ? "" : " Default: " + defaultValue + ".");
+        return String.join(" ", argument.description())
+                + (defaultValue == null ? "" : " Default: " + defaultValue + ".");
     }
 
     /** Returns the first sentence of a command's description. */

@@ -35,7 +35,9 @@ public final class Listeners {
         options.forEach((listener, listenerOption) -> {
             if (LocalAddresses.reaches(url, listener)) {
                 throw OptionException.because(
-                        option, url, "points back to this process, which listens on " + listener + " (" + listenerOption + ")");
+                        option,
+                        url,
+                        "points back to this process, which listens on " + listener + " (" + listenerOption + ")");
             }
         });
     }

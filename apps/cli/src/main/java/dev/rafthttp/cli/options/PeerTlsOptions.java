@@ -70,7 +70,8 @@ public final class PeerTlsOptions {
             names = MEMBER_NAME,
             paramLabel = "TEMPLATE,...",
             split = "\\s*,\\s*",
-            description = "Name template that binds a certificate to a member: a host, URI or CN=... containing" + " {name}, {id} or {host}. Use 'any' to disable the binding. Default: {host}.")
+            description = "Name template that binds a certificate to a member: a host, URI or CN=... containing"
+                    + " {name}, {id} or {host}. Use 'any' to disable the binding. Default: {host}.")
     private @Nullable List<String> memberNames;
 
     @Option(names = CRL_FILE, paramLabel = "FILE", description = "Path to certificate revocation lists, in PEM or DER.")
@@ -132,7 +133,9 @@ public final class PeerTlsOptions {
                 && listeners.values().stream().allMatch(PeerTlsOptions::arePlain);
         boolean expectsHttps = certFile != null && !outboundOnly;
         requires(CRL_FILE, crlFile != null && expectsHttps, CLIENT_CERT_AUTH, clientCertAuth);
-        String reason = expectsHttps ? "scheme must be https when " + (clientCertAuth ? CLIENT_CERT_AUTH : CERT_FILE) + " is set" : "https requires " + CERT_FILE + " and " + KEY_FILE;
+        String reason = expectsHttps
+                ? "scheme must be https when " + (clientCertAuth ? CLIENT_CERT_AUTH : CERT_FILE) + " is set"
+                : "https requires " + CERT_FILE + " and " + KEY_FILE;
         listeners.forEach((option, urls) -> checkScheme(option, urls, expectsHttps ? "https" : "http", reason));
     }
 

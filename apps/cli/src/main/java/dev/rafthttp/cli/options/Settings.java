@@ -65,8 +65,7 @@ final class Settings implements IDefaultValueProvider {
                     && !value.isEmpty()
                     && !known.contains(name)
                     && !OTHER_VARIABLES.contains(name)) {
-                warnings.accept(
-                        "ignoring unrecognized environment variable " + name);
+                warnings.accept("ignoring unrecognized environment variable " + name);
             }
         });
     }

@@ -14,7 +14,8 @@ public class StorageOptions {
     @Option(
             names = Directories.STATE_DIR,
             paramLabel = "DIR",
-            description = "Directory in which API changes are persisted. Default: ./ID.rafthttp/state for a sidecar," + " ./ID.rafthttp/relay for a relay.")
+            description = "Directory in which API changes are persisted. Default: ./ID.rafthttp/state for a sidecar,"
+                    + " ./ID.rafthttp/relay for a relay.")
     private @Nullable Path stateDir;
 
     @Option(

@@ -71,7 +71,8 @@ public final class TransportOptions {
     @Option(
             names = UNREACHABLE_TIMEOUT,
             paramLabel = "DURATION",
-            description = "Time without traffic after which a peer is reported as unreachable. Raising it also" + " extends the dial and stream idle timeouts. Default: 1.5s.")
+            description = "Time without traffic after which a peer is reported as unreachable. Raising it also"
+                    + " extends the dial and stream idle timeouts. Default: 1.5s.")
     private @Nullable Duration unreachableTimeout;
 
     @Option(

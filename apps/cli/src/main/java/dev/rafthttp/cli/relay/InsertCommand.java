@@ -76,7 +76,8 @@ public final class InsertCommand implements Callable<Integer> {
         try {
             new InsertionPlan(cluster, ports).lines().forEach(out::println);
         } catch (IllegalArgumentException e) {
-            throw new CannotRunException("cannot insert relays into cluster " + cluster.cluster() + ": " + e.getMessage(), e);
+            throw new CannotRunException(
+                    "cannot insert relays into cluster " + cluster.cluster() + ": " + e.getMessage(), e);
         }
         return 0;
     }

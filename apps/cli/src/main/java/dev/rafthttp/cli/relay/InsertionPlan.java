@@ -45,8 +45,7 @@ final class InsertionPlan {
         Set<String> schemes = distinct(member -> peerUrl(member).getScheme());
         if (schemes.size() != 1) {
             throw new IllegalArgumentException(
-                    members.isEmpty()
-                            ? "member list is empty" : "peer URLs mix http and https");
+                    members.isEmpty() ? "member list is empty" : "peer URLs mix http and https");
         }
         scheme = schemes.iterator().next();
         if (distinct(InsertionPlan::name).size() < members.size()) {
@@ -55,8 +54,8 @@ final class InsertionPlan {
         int hosts = distinct(InsertionPlan::host).size();
         isOnOneHost = hosts == 1;
         if (!isOnOneHost && hosts < members.size()) {
-            throw new IllegalArgumentException(
-                    members.size() + " members are on " + hosts + " hosts; members must all share one host or each have their own");
+            throw new IllegalArgumentException(members.size() + " members are on " + hosts
+                    + " hosts; members must all share one host or each have their own");
         }
         checkPorts();
     }
@@ -84,7 +83,8 @@ final class InsertionPlan {
                 used.addAll(List.of(port(peerUrl(local)), ports.uplink()));
             }
             if (Set.copyOf(used).size() < used.size()) {
-                throw new IllegalArgumentException("port conflict on the host of member " + name(local) + ": " + used + "; change the port options");
+                throw new IllegalArgumentException("port conflict on the host of member " + name(local) + ": " + used
+                        + "; change the port options");
             }
         }
     }
@@ -100,7 +100,8 @@ final class InsertionPlan {
                 + (isOnOneHost ? "one relay in front of all members." : "a relay beside each member."));
         lines.add("# Replace OPTIONS with the member's other options, unchanged.");
         if (scheme.equals("https")) {
-            lines.add("# Each relay certificate must be valid for its host" + (isOnOneHost ? "." : " and " + LOOPBACK + "."));
+            lines.add("# Each relay certificate must be valid for its host"
+                    + (isOnOneHost ? "." : " and " + LOOPBACK + "."));
             if (!isOnOneHost) {
                 lines.add("# Before step 2, member certificates must also be valid for " + LOOPBACK + ".");
             }

@@ -110,7 +110,8 @@ final class RelayArguments {
         @Option(
                 names = TARGETS,
                 paramLabel = "NAME=URL,...",
-                description = "Peer listen URLs of the etcd members, or of the local member with --local. If a name" + " has several URLs, the relay uses the one that responds.")
+                description = "Peer listen URLs of the etcd members, or of the local member with --local. If a name"
+                        + " has several URLs, the relay uses the one that responds.")
         NamedUrls targets = NamedUrls.NONE;
 
         @Option(
@@ -253,7 +254,8 @@ final class RelayArguments {
         }
         for (String name : routes.targets.names()) {
             if (local != null && !name.equals(local)) {
-                throw OptionException.because(TARGETS, name, "only the local member " + local + " may be listed with " + LOCAL);
+                throw OptionException.because(
+                        TARGETS, name, "only the local member " + local + " may be listed with " + LOCAL);
             }
         }
         if (routes.targets.isEmpty() && (routes.uplinks.isEmpty() || routes.portOffset == null)) {
@@ -308,13 +310,17 @@ final class RelayArguments {
         }
         Integer offset = routes.portOffset;
         if (offset == null || !isDirect(name)) {
-            throw OptionException.missing((isDirect(name) ? TARGETS : UPLINKS) + " entry for member " + name, "add " + name + "=URL");
+            throw OptionException.missing(
+                    (isDirect(name) ? TARGETS : UPLINKS) + " entry for member " + name, "add " + name + "=URL");
         }
         List<URI> advertised = cluster.initialCluster.of(name);
         return advertised.stream()
                 .flatMap(url -> DiscoveryOptions.shifted(url, offset).stream())
                 .findFirst()
-                .orElseThrow(() -> OptionException.because(TARGET_PORT_OFFSET, offset, "target port for " + advertised + " is outside the range 1 to " + DiscoveryOptions.MAX_PORT));
+                .orElseThrow(() -> OptionException.because(
+                        TARGET_PORT_OFFSET,
+                        offset,
+                        "target port for " + advertised + " is outside the range 1 to " + DiscoveryOptions.MAX_PORT));
     }
 
     private void checkAddresses(Listeners listeners, URI apiUrl) {

@@ -87,7 +87,8 @@ public final class SidecarArguments {
         @Option(
                 names = PEER,
                 paramLabel = "HEX=URL,...",
-                description = "Member ID and peer URLs. Repeat for every member, including this one. Requires" + " --member-id.")
+                description = "Member ID and peer URLs. Repeat for every member, including this one. Requires"
+                        + " --member-id.")
         List<NamedUrls> peers = new ArrayList<>();
 
         @Option(
@@ -109,8 +110,8 @@ public final class SidecarArguments {
                 arity = "0..1",
                 defaultValue = "true",
                 fallbackValue = "true",
-                description =
-                        "Exchange messages with cluster members that are not yet configured as peers, so that" + " this member can catch up after missing a membership change.")
+                description = "Exchange messages with cluster members that are not yet configured as peers, so that"
+                        + " this member can catch up after missing a membership change.")
         boolean acceptsRemotes;
 
         @Option(
@@ -147,7 +148,8 @@ public final class SidecarArguments {
         @Option(
                 names = SourceDirectory.OPTION,
                 paramLabel = "DIR",
-                description = "Directory from which the node may send snapshot data by file name instead of uploading it.")
+                description =
+                        "Directory from which the node may send snapshot data by file name instead of uploading it.")
         @Nullable Path snapshotSourceDir;
     }
 

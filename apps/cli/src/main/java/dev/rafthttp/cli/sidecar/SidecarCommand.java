@@ -15,7 +15,8 @@ import picocli.CommandLine.Mixin;
 /** {@code rafthttp sidecar}: runs the transport for one Raft node. */
 @Command(
         name = "sidecar",
-        description = "Run the transport for one Raft node. The node can be written in any language and communicates" + " with the sidecar over HTTP.",
+        description = "Run the transport for one Raft node. The node can be written in any language and communicates"
+                + " with the sidecar over HTTP.",
         exitCodeList = {Commands.EXIT_0, Commands.EXIT_1, Commands.EXIT_2, Commands.EXIT_3})
 @Examples("""
         # Run member a of a two-member cluster. The node uses /v1/messages at --listen-node.

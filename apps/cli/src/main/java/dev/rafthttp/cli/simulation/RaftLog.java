@@ -71,7 +71,8 @@ final class RaftLog {
                 continue;
             }
             if (index <= committed || index > lastIndex() + 1) {
-                throw new IllegalStateException("cannot append entry " + index + " with term " + entry.getTerm() + ": last index is " + lastIndex() + ", commit index is " + committed);
+                throw new IllegalStateException("cannot append entry " + index + " with term " + entry.getTerm()
+                        + ": last index is " + lastIndex() + ", commit index is " + committed);
             }
             entries.subList(position(index), entries.size()).clear();
             entries.add(entry);

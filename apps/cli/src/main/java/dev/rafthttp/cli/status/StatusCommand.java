@@ -13,7 +13,8 @@ import picocli.CommandLine.Mixin;
 /** {@code rafthttp status}: prints a summary of the cluster status. */
 @Command(
         name = "status",
-        description = "Print the status of a running sidecar or relay. Shows problems, the leader, the quorum, each" + " member's lag and the last election.",
+        description = "Print the status of a running sidecar or relay. Shows problems, the leader, the quorum, each"
+                + " member's lag and the last election.",
         exitCodeList = {
             "0:No problems",
             "1:The sidecar or relay is unreachable or rejected the request",

@@ -44,7 +44,8 @@ final class StatusReport {
 
     private String healthy() {
         return raft.leader() == null
-                ? "No problems detected" : "No problems detected; the leader is " + name(raft.leader());
+                ? "No problems detected"
+                : "No problems detected; the leader is " + name(raft.leader());
     }
 
     List<String> problems() {

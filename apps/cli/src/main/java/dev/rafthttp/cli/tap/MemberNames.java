@@ -49,7 +49,8 @@ public record MemberNames(Map<String, String> byId) {
     /** Replaces the member IDs in a tap line with names. */
     String replaceIds(String line) {
         int width = byId.values().stream().mapToInt(String::length).max().orElse(1);
-        return SENDER_AND_RECIPIENT.matcher(line)
+        return SENDER_AND_RECIPIENT
+                .matcher(line)
                 .replaceFirst(match -> Matcher.quoteReplacement(
                         ("  %" + width + "s → %-" + width + "s  ").formatted(of(match.group(1)), of(match.group(2)))));
     }

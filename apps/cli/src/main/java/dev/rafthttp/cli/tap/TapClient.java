@@ -73,8 +73,11 @@ public final class TapClient implements AutoCloseable {
             if (e.getCause() instanceof ExecutionException failed
                     && failed.getCause() instanceof SocketException socketError) {
                 throw new CannotRunException(
-                        "cannot connect to " + node + ": " + socketError.getMessage() + "; check that --node matches the --listen-node of a running sidecar or relay",
-                        e); } throw new CannotRunException("cannot get status from " + node + ": " + e.getMessage(), e);
+                        "cannot connect to " + node + ": " + socketError.getMessage()
+                                + "; check that --node matches the --listen-node of a running sidecar or relay",
+                        e);
+            }
+            throw new CannotRunException("cannot get status from " + node + ": " + e.getMessage(), e);
         }
     }
 

@@ -81,8 +81,7 @@ final class PeerTransport implements RaftCallback, AutoCloseable {
             transport.start();
         } catch (UncheckedIOException e) {
             throw new CannotRunException(
-                    "cannot start simulated peer " + id + ", whose URL must be a free local address: "
-                            + e.getMessage(),
+                    "cannot start simulated peer " + id + ", whose URL must be a free local address: " + e.getMessage(),
                     e);
         }
     }

@@ -38,8 +38,7 @@ final class RaftChecks {
             boolean accepted = cluster.append(APPENDS, 1, APPENDS, fixture.timeout());
             if (cluster.first().lostOrReorderedMessages() == lostOrReorderedMessages) {
                 if (cluster.rejections() > 0) {
-                    return Verdict.failed(
-                            "The node rejected appends that were delivered in order.");
+                    return Verdict.failed("The node rejected appends that were delivered in order.");
                 }
                 if (accepted) {
                     return Verdict.passed("The node accepted " + APPENDS + " appends in order.");
@@ -124,7 +123,8 @@ final class RaftChecks {
             }
             long last = cluster.lastIndex();
             // A new leader appends an entry at the start of its term.
-            if (!cluster.follow(Follower.GOOD, fixture.timeout()) || !awaitEntryAfter(cluster, last, fixture.timeout())) {
+            if (!cluster.follow(Follower.GOOD, fixture.timeout())
+                    || !awaitEntryAfter(cluster, last, fixture.timeout())) {
                 return Verdict.skipped(NO_LEADER);
             }
             long term = cluster.term();
@@ -145,7 +145,8 @@ final class RaftChecks {
         }
         long match = cluster.lastIndex();
         cluster.become(Follower.SILENT);
-        if (!proposeAndAwaitReplication(cluster, timeout) || !cluster.await(timeout, () -> cluster.committed() > match)) {
+        if (!proposeAndAwaitReplication(cluster, timeout)
+                || !cluster.await(timeout, () -> cluster.committed() > match)) {
             return Verdict.skipped("The node did not replicate an entry to both peers.");
         }
         Optional<String> skipReason = loss.inject(fixture);
@@ -166,7 +167,8 @@ final class RaftChecks {
     }
 
     /** Proposes an entry to the node. Returns true if the node replicates it in time. */
-    private static boolean proposeAndAwaitReplication(SimulatedCluster cluster, Duration timeout) throws InterruptedException {
+    private static boolean proposeAndAwaitReplication(SimulatedCluster cluster, Duration timeout)
+            throws InterruptedException {
         long last = cluster.lastIndex();
         cluster.propose();
         return awaitEntryAfter(cluster, last, timeout);

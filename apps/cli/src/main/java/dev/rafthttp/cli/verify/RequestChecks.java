@@ -59,7 +59,8 @@ final class RequestChecks {
         });
         return allRetried
                 ? Verdict.passed("The node reopened all requests after " + Kind.EVENTS + " was aborted.")
-                : Verdict.failed("The node did not reopen " + names(before.keySet()) + " after " + Kind.EVENTS + " was aborted.");
+                : Verdict.failed("The node did not reopen " + names(before.keySet()) + " after " + Kind.EVENTS
+                        + " was aborted.");
     }
 
     static Verdict invalid(NodeFixture fixture) throws InterruptedException {

@@ -13,13 +13,20 @@ enum Rule {
             "the node's first message",
             RequestChecks::identity),
     ORDER("Messages reach Raft in order.", "the node to acknowledge appends", RaftChecks::order),
-    RECONNECT("The node reconnects when a request ends.", "the node to retry aborted requests", RequestChecks::reconnect),
-    SESSION("When one request ends, the node closes the whole session.", "the node to start a new session", RequestChecks::session),
+    RECONNECT(
+            "The node reconnects when a request ends.", "the node to retry aborted requests", RequestChecks::reconnect),
+    SESSION(
+            "When one request ends, the node closes the whole session.",
+            "the node to start a new session",
+            RequestChecks::session),
     INVALID(
             "A message that cannot be decoded does not end the session.",
             "the node to skip an invalid message",
             RequestChecks::invalid),
-    LARGE("A snapshot of any size reaches Raft with its data.", "the node to read a large snapshot", SnapshotChecks::large),
+    LARGE(
+            "A snapshot of any size reaches Raft with its data.",
+            "the node to read a large snapshot",
+            SnapshotChecks::large),
     UNREACHABLE(
             "When a session ends, its recipients are reported to Raft as unreachable.",
             "the node to become leader and resend a lost entry",

@@ -51,8 +51,7 @@ final class SnapshotChecks {
         return requests.inlinesSnapshotData()
                         || requests.await(timeout, () -> requests.count(Kind.SNAPSHOT_DATA) > dataRequests)
                 ? Verdict.passed("The node received " + snapshot + " and responded.")
-                : Verdict.failed(
-                        "The node did not request the data of " + snapshot + ", inline or separately.");
+                : Verdict.failed("The node did not request the data of " + snapshot + ", inline or separately.");
     }
 
     static Verdict report(NodeFixture fixture) throws InterruptedException {
@@ -70,7 +69,8 @@ final class SnapshotChecks {
                 return Verdict.skipped(RaftChecks.NO_LEADER);
             }
             if (!cluster.await(timeout, () -> firstSnapshot(cluster).isPresent())) {
-                return Verdict.skipped("The node sent no snapshot to an empty follower. If it has not compacted its" + " log yet, increase " + VerifyNodeCommand.ENTRIES + ".");
+                return Verdict.skipped("The node sent no snapshot to an empty follower. If it has not compacted its"
+                        + " log yet, increase " + VerifyNodeCommand.ENTRIES + ".");
             }
             long term = cluster.term();
             Verdict verdict = whilePending(fixture);

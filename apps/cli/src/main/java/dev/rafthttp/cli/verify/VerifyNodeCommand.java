@@ -28,7 +28,8 @@ import picocli.CommandLine.Parameters;
 /** {@code rafthttp verify-node}: acts as a node's sidecar and checks the node against the client contract. */
 @Command(
         name = "verify-node",
-        description = "Run conformance checks against a node. Replaces the node's sidecar, accepts the same options," + " and simulates the peers at their URLs.",
+        description = "Run conformance checks against a node. Replaces the node's sidecar, accepts the same options,"
+                + " and simulates the peers at their URLs.",
         exitCodeList = {
             "0:No check failed",
             "1:A check failed, none could run, or the command was interrupted",
@@ -110,8 +111,7 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         SidecarOptions options = sidecar.options(new Listeners());
         sidecar.checkPlainAndDirect("verify-node", options.cluster());
         if (options.cluster().peers().size() < MIN_PEERS) {
-            throw OptionException.missing(
-                    "members", "list at least three in --initial-cluster or --peer");
+            throw OptionException.missing("members", "list at least three in --initial-cluster or --peer");
         }
         // The checks cause sidecar failures on purpose, so its warnings would be misleading.
         log.applyIfVerbose();
@@ -147,7 +147,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         Set<Rule> selectedRules = rules.isEmpty() ? EnumSet.allOf(Rule.class) : EnumSet.noneOf(Rule.class);
         for (String name : rules) {
             String all = Stream.of(Rule.values()).map(Rule::toString).collect(Collectors.joining(", "));
-            selectedRules.add(Rule.named(name).orElseThrow(() -> OptionException.invalid("RULE", name, "one of " + all)));
+            selectedRules.add(
+                    Rule.named(name).orElseThrow(() -> OptionException.invalid("RULE", name, "one of " + all)));
         }
         return selectedRules;
     }
@@ -160,9 +161,11 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         String within = " within " + NODE_START_TIMEOUT.toMinutes() + " minutes";
         printProgress(
                 "",
-                "member " + options.cluster().names().shown(options.member()) + " to connect to " + options.api().listen() + " (start the node now)");
+                "member " + options.cluster().names().shown(options.member()) + " to connect to "
+                        + options.api().listen() + " (start the node now)");
         if (!fixture.requests().await(NODE_START_TIMEOUT, fixture.requests()::hasRequests)) {
-            throw new CannotRunException("no node connected" + within + "; check that the node uses the sidecar URL " + options.api().listen());
+            throw new CannotRunException("no node connected" + within + "; check that the node uses the sidecar URL "
+                    + options.api().listen());
         }
         printProgress("", "the node to start an election");
         if (!fixture.cluster().fallSilent(NODE_START_TIMEOUT)) {
@@ -171,7 +174,8 @@ public final class VerifyNodeCommand implements Callable<Integer> {
         }
     }
 
-    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> selectedRules) throws InterruptedException {
+    private int verify(NodeFixture fixture, SidecarOptions options, Set<Rule> selectedRules)
+            throws InterruptedException {
         awaitNode(fixture, options);
         Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
         for (Rule rule : selectedRules) {

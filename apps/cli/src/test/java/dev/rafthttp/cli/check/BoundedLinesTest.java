@@ -15,6 +15,7 @@ class BoundedLinesTest {
 
         assertThatIOException()
                 .isThrownBy(() -> new BoundedLines(new ByteArrayInputStream(lines), 1000).readAllBytes())
-                .withMessageStartingWith("line 501 is too large: parsing it would exceed the memory limit of 1000 bytes");
+                .withMessageStartingWith(
+                        "line 501 is too large: parsing it would exceed the memory limit of 1000 bytes");
     }
 }

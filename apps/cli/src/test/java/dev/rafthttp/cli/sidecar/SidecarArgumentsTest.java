@@ -107,9 +107,11 @@ class SidecarArgumentsTest {
         Path memberDirectory = Path.of("./2d1b1a9e7e94b7cb.rafthttp");
 
         assertThat(parse("$LAB").storage())
-                .isEqualTo(new Storage(memberDirectory.resolve("state"), memberDirectory.resolve("snapshots"), Storage.NO_QUOTA));
+                .isEqualTo(new Storage(
+                        memberDirectory.resolve("state"), memberDirectory.resolve("snapshots"), Storage.NO_QUOTA));
         SidecarOptions configured = parse("$LAB --state-dir=a --snapshot-source-dir=b --max-snapshot-dir-bytes=2TiB");
-        assertThat(configured.storage()).isEqualTo(new Storage(Path.of("a"), memberDirectory.resolve("snapshots"), 2L << 40));
+        assertThat(configured.storage())
+                .isEqualTo(new Storage(Path.of("a"), memberDirectory.resolve("snapshots"), 2L << 40));
         assertThat(configured.snapshotSourceDir()).contains(Path.of("b"));
     }
 

@@ -81,7 +81,8 @@ final class FaultyGoNode {
         JsonObject replace = new JsonObject();
         replace.addProperty(
                 CLIENT.resolve("choice.go").toString(),
-                Files.writeString(directory.resolve("choice.go"), FAULT_SELECTOR).toString());
+                Files.writeString(directory.resolve("choice.go"), FAULT_SELECTOR)
+                        .toString());
         for (Map.Entry<Path, Map<String, String>> file : CHANGES.entrySet()) {
             String source = Files.readString(file.getKey());
             for (Map.Entry<String, String> change : file.getValue().entrySet()) {
