@@ -1,11 +1,11 @@
-# A replicated key-value store of three Raft nodes, each with its sidecar:
+# A replicated key-value store with three Raft nodes, each with its own sidecar:
 #
 #   docker compose up
 #   curl -L -X PUT -d hello http://127.0.0.1:8081/kv/greeting
 #   curl http://127.0.0.1:8083/kv/greeting
 #
-# A node knows nothing of the network: it speaks to its sidecar over a Unix socket, in a volume that the two share, and the
-# sidecars speak to each other. docs/design/cluster-tests.md breaks it in every way.
+# Each node connects to its sidecar over a Unix socket in a shared volume, and only the sidecars use the peer network.
+# The fault tests in docs/design/cluster-tests.md use this file.
 
 x-sidecar: &sidecar
   image: rafthttp
@@ -15,10 +15,10 @@ x-sidecar: &sidecar
 
 x-sidecar-environment: &sidecar-environment
   RAFTHTTP_INITIAL_CLUSTER: &members a=http://sidecar-a:2380,b=http://sidecar-b:2380,c=http://sidecar-c:2380
-  # At any address, since that of the container changes when it is connected to the network again.
+  # Listen on all interfaces, because the container's address changes when it reconnects to the network.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
-  # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
+  # Log Raft safety violations at ERROR level; see docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   JAVA_OPTS: ${SIDECAR_JAVA_OPTS:--Xmx256m}
 
@@ -34,7 +34,7 @@ x-node-environment: &node-environment
   RAFTHTTP_INITIAL_CLUSTER: *members
   RAFTHTTP_NODE: unix:/run/rafthttp/node.sock
   RAFTHTTP_LISTEN_KV: http://0.0.0.0:8080
-  # Where clients on this machine reach each node; a write is sent on to the leader's.
+  # The client URLs as seen from the host. Writes are redirected to the leader's URL.
   RAFTHTTP_KV_URLS: a=http://127.0.0.1:8081,b=http://127.0.0.1:8082,c=http://127.0.0.1:8083
   JAVA_OPTS: ${NODE_JAVA_OPTS:--Xmx256m}
 

@@ -10,9 +10,9 @@
   <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>rafthttp</name>
-  <description>A Raft peer transport over HTTP for the JVM that speaks etcd's wire format.</description>
+  <description>A Raft peer transport over HTTP for the JVM, compatible with etcd's wire format.</description>
 
-  <!-- Only the owner of the published project knows these three; .ci/release takes them as options. -->
+  <!-- Supplied at release time through the options of .ci/release. -->
   <url>${release.url}</url>
   <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
     <url>${release.url}</url>
@@ -32,7 +32,7 @@
     </license>
   </licenses>
 
-  <!-- What ships, and its tests. The profile "it" adds the test rigs. -->
+  <!-- Production modules and their test support. The "it" profile adds the test rigs. -->
   <modules>
     <module>tests/testkit</module>
     <module>rafthttp-core</module>
@@ -65,9 +65,9 @@
     <release.developer/>
 
     <jetty.version>12.1.14</jetty.version>
-    <!-- Later ones are not published; it works with the Jetty above, whose modules it is given instead of its own. -->
+    <!-- The latest published version. It is compatible with the Jetty version above, which overrides its own. -->
     <jetty.unixdomain.version>12.1.12</jetty.unixdomain.version>
-    <!-- The oldest supported line: generated code runs on later versions, but on no earlier one. -->
+    <!-- The oldest supported version. Generated code runs on newer protobuf runtimes, but not on older ones. -->
     <protobuf.version>3.25.8</protobuf.version>
     <protobuf.newest.version>4.36.2</protobuf.newest.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -99,23 +99,24 @@
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
 
-    <!-- When the jars of sources and Javadoc are made: after the tests, so that mvn verify does not wait for them. -->
+    <!-- The phase that builds the sources and Javadoc jars. It is after verify to keep mvn verify fast. -->
     <documentation.phase>install</documentation.phase>
 
-    <!-- Warnings that one module turns off. -->
+    <!-- Lets a module disable individual lint warnings. -->
     <lint.module/>
 
-    <!-- JVM arguments of the test runner. A collector with threads of its own takes the cores from those tests that run beside. -->
+    <!-- JVM arguments for tests. A multithreaded collector would compete for CPU with the other test JVMs. -->
     <test.jvm.arguments>-Xmx1g -XX:+UseSerialGC</test.jvm.arguments>
-    <!-- Most runners end before the second compiler pays. -->
+    <!-- Disable C2, because most test JVMs exit too soon to benefit from it. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
-    <!-- How many test JVMs a module runs at the same time. Most of what a test does is wait. -->
+    <!-- Number of concurrent test JVMs per module. Tests are mostly idle. -->
     <test.forks>3</test.forks>
     <it.forks>3</it.forks>
-    <!-- A JUnit tag expression that selects integration tests. Those with a tag belong to a part of .ci/run full. -->
+    <!-- JUnit tag expression that selects integration tests. Tagged tests run only in .ci/run full. -->
     <it.tags>none()</it.tags>
     <skipTests>false</skipTests>
-    <!-- -DskipUnitTests skips what mvn verify has run already. The test rigs, which that does not build, ignore it. -->
+    <!-- -DskipUnitTests skips the tests that mvn verify already ran. The test rigs ignore it, because mvn verify
+         does not build them. -->
     <skipUnitTests>${skipTests}</skipUnitTests>
     <surefire.skip>${skipUnitTests}</surefire.skip>
   </properties>
@@ -350,7 +351,7 @@
         <version>${opentelemetry.version}</version>
       </dependency>
       <dependency>
-        <!-- Charts. A WebJar: the script and its licence, as in npm. -->
+        <!-- Charting library, packaged as a WebJar with its license. -->
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
         <version>${uplot.version}</version>
@@ -377,7 +378,7 @@
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema.version}</version>
         <exclusions>
-          <!-- The one document is read by snakeyaml itself. -->
+          <!-- Not needed: the OpenAPI document is parsed directly with SnakeYAML. -->
           <exclusion>
             <groupId>com.fasterxml.jackson.dataformat</groupId>
             <artifactId>jackson-dataformat-yaml</artifactId>
@@ -410,7 +411,7 @@
         <version>${jimfs.version}</version>
       </dependency>
       <dependency>
-        <!-- Only annotations. Gson, Guava, gRPC and protobuf-java-util each ask for another version. -->
+        <!-- Annotations only. Pinned because Gson, Guava, gRPC and protobuf-java-util require different versions. -->
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
         <version>${errorprone.version}</version>
@@ -433,7 +434,7 @@
     </dependencies>
   </dependencyManagement>
 
-  <!-- What every module's tests use. -->
+  <!-- Test dependencies shared by all modules. -->
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -456,7 +457,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Issues the certificates of tests. -->
+      <!-- Generates test certificates. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
       <scope>test</scope>
@@ -494,19 +495,19 @@
             <execution>
               <id>default-jar</id>
               <configuration>
-                <!-- Some modules have only tests. -->
+                <!-- Some modules contain only tests. -->
                 <skipIfEmpty>true</skipIfEmpty>
               </configuration>
             </execution>
             <execution>
-              <!-- Fakes of a module's own types, for the tests of the modules above it. A module that has some sets the phase. -->
+              <!-- Packages a module's test fixtures for downstream modules. Modules opt in by setting the phase. -->
               <id>fixtures</id>
               <phase>none</phase>
               <goals>
                 <goal>test-jar</goal>
               </goals>
               <configuration>
-                <!-- Empty with -Dmaven.test.skip, so that the other modules still resolve it. -->
+                <!-- With -Dmaven.test.skip, build an empty jar so that other modules can still resolve it. -->
                 <skip>false</skip>
                 <includes>
                   <include>**/fixture/**</include>
@@ -522,7 +523,7 @@
           <version>3.9.0</version>
           <executions>
             <execution>
-              <!-- The programs in bin/ start with these and a module's own jar as their class path. -->
+              <!-- Copies the runtime dependencies for the launchers in bin/. -->
               <id>class-path</id>
               <phase>package</phase>
               <goals>
@@ -552,7 +553,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- 3.10.3 is the last that runs on Maven 3.8. -->
+          <!-- 3.10.3 is the last version that supports Maven 3.8. -->
           <version>3.10.3</version>
           <configuration>
             <protocVersion>${protobuf.version}</protocVersion>
@@ -600,13 +601,16 @@
         <configuration>
           <showWarnings>true</showWarnings>
           <compilerArgs>
-            <!-- serial: exceptions are never serialized here. processing: no annotation processor claims JUnit's
-                 annotations. this-escape: the second JDK's, and generated protobuf code trips it. module: a qualified export
-                 names modules that are built later. requires-*: protobuf and others have no descriptors. -->
+            <!-- Disabled warnings:
+                 serial: exceptions are never serialized.
+                 processing: no annotation processor claims JUnit's annotations.
+                 this-escape: triggered by generated protobuf code on newer JDKs.
+                 module: qualified exports refer to modules that are built later.
+                 requires-*: protobuf and other dependencies have no module descriptors. -->
             <arg>-Xlint:all,-serial,-processing,-options,-module,-requires-automatic,-requires-transitive-automatic${lint.extra}${lint.module}</arg>
             <arg>-parameters</arg>
           </compilerArgs>
-          <!-- Tests run on the class path; tests/consumers has the module path. -->
+          <!-- Tests run on the class path. tests/consumers covers the module path. -->
           <useModulePath>false</useModulePath>
         </configuration>
       </plugin>
@@ -618,11 +622,11 @@
           <skipTests>${surefire.skip}</skipTests>
           <useModulePath>false</useModulePath>
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-          <!-- The fork number gives each test JVM its own range of ports. -->
+          <!-- Each test JVM derives its port range from the fork number. -->
           <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
           <forkCount>${test.forks}</forkCount>
           <trimStackTrace>false</trimStackTrace>
-          <!-- What tests log is in target/surefire-reports/CLASS-output.txt. -->
+          <!-- Writes test output to target/surefire-reports/CLASS-output.txt. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <systemPropertyVariables>
             <logback.configurationFile>dev/rafthttp/testkit/logback.xml</logback.configurationFile>
@@ -635,7 +639,7 @@
               junit.jupiter.execution.timeout.threaddump.enabled = true
             </configurationParameters>
           </properties>
-          <!-- Ends a test that ignores the interrupt of its timeout. -->
+          <!-- Kills a test JVM that ignores its timeout interrupt. -->
           <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
         </configuration>
       </plugin>
@@ -668,15 +672,15 @@
         </executions>
         <configuration>
           <quiet>true</quiet>
-          <!-- It ends before the second compiler pays. -->
+          <!-- Disable C2, because javadoc exits too soon to benefit from it. -->
           <additionalJOptions>
             <option>-J-XX:TieredStopAtLevel=1</option>
             <option>-J-XX:+UseSerialGC</option>
           </additionalJOptions>
-          <!-- Not every public method needs a comment; what a comment refers to must exist. -->
+          <!-- Allow missing comments, but fail on broken references. -->
           <doclint>all,-missing</doclint>
           <failOnWarnings>true</failOnWarnings>
-          <!-- The same bytes, whoever builds, and nothing is fetched. -->
+          <!-- Keep the output reproducible and avoid network access. -->
           <notimestamp>true</notimestamp>
           <bottom/>
           <detectJavaApiLink>false</detectJavaApiLink>
@@ -685,7 +689,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- Maven's own execution would come before the two above. -->
+        <!-- Disable the default execution, which would run before the two above. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
         <executions>
@@ -726,7 +730,7 @@
 
   <profiles>
     <profile>
-      <!-- The test rigs, and the integration tests (*IT) of all modules. They need the programs that .ci/install installs. -->
+      <!-- Adds the test rigs and runs the integration tests (*IT) in all modules. Run .ci/install first. -->
       <id>it</id>
       <modules>
         <module>tests/interop</module>
@@ -755,11 +759,11 @@
               <groups>${it.tags}</groups>
               <useModulePath>false</useModulePath>
               <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-              <!-- The fork number gives each test JVM its own range of ports. -->
+              <!-- Each test JVM derives its port range from the fork number. -->
               <argLine>${test.jvm.arguments} ${test.jit} -Dtest.fork=${surefire.forkNumber}</argLine>
               <forkCount>${it.forks}</forkCount>
               <trimStackTrace>false</trimStackTrace>
-              <!-- What tests log is in target/failsafe-reports/CLASS-output.txt. -->
+              <!-- Writes test output to target/failsafe-reports/CLASS-output.txt. -->
               <redirectTestOutputToFile>true</redirectTestOutputToFile>
               <systemPropertyVariables>
                 <logback.configurationFile>dev/rafthttp/testkit/logback.xml</logback.configurationFile>
@@ -772,7 +776,7 @@
                   junit.jupiter.execution.timeout.threaddump.enabled = true
                 </configurationParameters>
               </properties>
-              <!-- Ends a test that ignores the interrupt of its timeout. -->
+              <!-- Kills a test JVM that ignores its timeout interrupt. -->
               <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
             </configuration>
           </plugin>
@@ -780,7 +784,8 @@
       </build>
     </profile>
     <profile>
-      <!-- Runs the tests on the newest protobuf-java. The classes stay those that were compiled against the oldest, as for a user. -->
+      <!-- Runs the tests on the newest protobuf-java, using classes compiled against the oldest version, as users
+           would. -->
       <id>newest-protobuf</id>
       <build>
         <plugins>
@@ -805,7 +810,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The baseline JDK does not know the lint of later ones. -->
+      <!-- JDK 17 rejects lint categories that were added in later releases. -->
       <id>later-jdk-lint</id>
       <activation>
         <jdk>[21,)</jdk>
@@ -824,12 +829,14 @@
       </properties>
     </profile>
     <profile>
-      <!-- Error Prone and NullAway, on JDK 21 or later. Their warnings are errors as javac's are. -->
+      <!-- Runs Error Prone and NullAway with warnings as errors. Requires JDK 21 or later. -->
       <id>error-prone</id>
       <properties>
-        <!-- Off: OperatorPrecedence, UnnecessaryParentheses and UnnecessaryLambda are matters of taste; EnumOrdinal, since
-             counters by enum are arrays; FutureReturnValueIgnored, since the last stage of a chain returns a future
-             that nobody needs; ExposedPrivateType, since JUnit calls a test with the private record of its case. -->
+        <!-- Disabled checks:
+             OperatorPrecedence, UnnecessaryParentheses, UnnecessaryLambda: style preferences.
+             EnumOrdinal: counters are stored in arrays indexed by ordinal.
+             FutureReturnValueIgnored: the future at the end of a chain is intentionally unused.
+             ExposedPrivateType: parameterized tests use private records as arguments. -->
         <errorprone.checks>
           -Xep:OperatorPrecedence:OFF -Xep:UnnecessaryParentheses:OFF -Xep:UnnecessaryLambda:OFF
           -Xep:EnumOrdinal:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:ExposedPrivateType:OFF
@@ -845,7 +852,8 @@
         </nullaway.options>
       </properties>
       <build>
-        <!-- Apart from the usual classes, so that each build compiles all that has changed since its own last run. -->
+        <!-- Use separate output directories, so that incremental compilation does not skip classes built without
+             Error Prone. -->
         <directory>${project.basedir}/target/error-prone</directory>
         <plugins>
           <plugin>
@@ -861,7 +869,7 @@
                   <rules>
                     <requireJavaVersion>
                       <version>[21,)</version>
-                      <message>-Perror-prone needs JDK 21 or later, as Error Prone does; JAVA_HOME chooses it.</message>
+                      <message>-Perror-prone requires JDK 21 or later; set JAVA_HOME accordingly.</message>
                     </requireJavaVersion>
                   </rules>
                 </configuration>
@@ -885,7 +893,7 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
-            <!-- .mvn/jvm.config opens javac's packages to Error Prone. -->
+            <!-- .mvn/jvm.config opens the javac packages to Error Prone. -->
             <executions>
               <execution>
                 <id>default-compile</id>
@@ -893,7 +901,7 @@
                   <compilerArgs combine.children="append">
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <!-- JDK 21 keeps the type annotations of class files, which JSpecify's are, only if told to. -->
+                    <!-- JDK 21 needs this flag to read JSpecify type annotations from class files. -->
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                     <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-(test-)?sources/.* ${errorprone.checks} ${nullaway.options}</arg>
                   </compilerArgs>
@@ -905,10 +913,10 @@
                   <compilerArgs combine.children="append">
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <!-- JDK 21 keeps the type annotations of class files, which JSpecify's are, only if told to. -->
+                    <!-- JDK 21 needs this flag to read JSpecify type annotations from class files. -->
                     <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <!-- In tests only what is surely wrong: its warnings there are about style, and a null there fails the
-                         test, as it should. -->
+                    <!-- Report only errors in tests. The warnings there are stylistic, and a null dereference
+                         simply fails the test. -->
                     <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -XepExcludedPaths:.*/generated-(test-)?sources/.* ${errorprone.checks} -Xep:NullAway:OFF -Xep:RequireExplicitNullMarking:OFF</arg>
                   </compilerArgs>
                 </configuration>
@@ -919,7 +927,8 @@
       </build>
     </profile>
     <profile>
-      <!-- For .ci/fuzz: the classpath of each module's tests, and Jazzer beside it. No test depends on Jazzer. -->
+      <!-- Writes each module's test class path and copies Jazzer for .ci/fuzz. The tests themselves do not depend
+           on Jazzer. -->
       <id>fuzz</id>
       <build>
         <plugins>
@@ -965,7 +974,7 @@
       </build>
     </profile>
     <profile>
-      <!-- What a release has beside its jars: docs/design/releasing.md. .ci/reproducible builds it too. -->
+      <!-- Builds the additional release artifacts; see docs/design/releasing.md. Also used by .ci/reproducible. -->
       <id>release</id>
       <properties>
         <documentation.phase>package</documentation.phase>
@@ -973,7 +982,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- Published poms stand alone: no parent, no test dependencies, and every version resolved. -->
+            <!-- Flatten the published POMs: no parent, no test dependencies, and all versions resolved. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
             <executions>
@@ -1000,7 +1009,7 @@
               </execution>
             </executions>
             <configuration>
-              <!-- What is delivered: neither what only tests need, nor what the user brings. -->
+              <!-- List only shipped dependencies, excluding test and provided scope. -->
               <includeTestScope>false</includeTestScope>
               <includeProvidedScope>false</includeProvidedScope>
               <outputFormat>json</outputFormat>

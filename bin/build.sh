@@ -1,8 +1,8 @@
 # shellcheck shell=sh
-# Sourced by the launchers in this folder, which build what they are about to run.
+# Shared by the launchers in this directory. Builds modules on demand.
 
 home=$(CDPATH='' cd -P "$(dirname "$(readlink -f "$0")")/.." && pwd)
-# The parent has no parent, so the first version in its pom is its own.
+# The root POM has no parent, so its first version element is the project version.
 version=$(sed -n 's:.*<version>\(.*\)</version>.*:\1:p' "$home/pom.xml" | head -n 1)
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 
@@ -15,20 +15,20 @@ fail() {
     exit 1
 }
 
-# is_stale FILE: whether it is missing, or older than a pom or a main source.
+# is_stale FILE: succeeds if FILE is missing or older than any POM or main source file.
 is_stale() {
     [ ! -e "$1" ] || [ -n "$(find "$home"/pom.xml "$home"/*/pom.xml "$home"/*/*/pom.xml "$home"/*/src/main "$home"/*/*/src/main \
         -type f -newer "$1" | head -n 1)" ]
 }
 
-# build MODULE FILE [MVN-OPTION]...: builds the module if FILE, which its build writes last, is stale.
+# build MODULE FILE [MVN-OPTION]...: builds the module if FILE, its final build output, is stale.
 build() {
     module=$1
     built=$home/$module/target/$2
     shift 2
     is_stale "$built" || return 0
     mkdir -p "$home/target" || fail "cannot build in $home: it is not writable"
-    # Others who start at the same time wait for this build, where there is flock.
+    # Serialize concurrent builds if flock is available.
     exec 9>"$home/target/build.lock"
     if command -v flock >/dev/null; then
         flock -n 9 || { say "waiting for another build…" && flock 9; }
@@ -48,13 +48,13 @@ build() {
             tail -n 30 "$log" >&2
             fail "the build failed; above is the end of $log"
         fi
-        # A source that was edited during the build counts as newer.
+        # Backdate the output so that sources edited during the build trigger a rebuild.
         touch -r "$home/target/build.started" "$built"
     fi
     exec 9>&-
 }
 
-# run_rig NAME ARGUMENT...: runs the program of the module tests/NAME.
+# run_rig NAME ARGUMENT...: builds and runs the main class of tests/NAME.
 run_rig() {
     name=$1
     shift

@@ -11,7 +11,7 @@
 
   <artifactId>rafthttp-client</artifactId>
   <name>rafthttp client</name>
-  <description>Outbound: the peer manager and the streams it dials, over jetty-client.</description>
+  <description>The outbound half of the transport: peer management and stream dialing, built on jetty-client.</description>
 
   <dependencies>
     <dependency>
@@ -23,7 +23,7 @@
       <artifactId>jetty-client</artifactId>
     </dependency>
     <dependency>
-      <!-- The fixtures, and what etcd wrote. -->
+      <!-- Test fixtures and golden files captured from etcd. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>

@@ -11,20 +11,20 @@
 
   <artifactId>rafthttp-core</artifactId>
   <name>rafthttp core</name>
-  <description>Codecs, queues, streams and peers: the transport's own logic, without an HTTP library.</description>
+  <description>The core transport logic (codecs, queues, streams and peers), independent of any HTTP library.</description>
 
   <properties>
-    <!-- The code that protoc 3.25 generates for proto2 uses its own deprecated fields. -->
+    <!-- protoc 3.25 generates proto2 code that uses its own deprecated fields. -->
     <lint.module>,-deprecation</lint.module>
-    <!-- All of it: what is allocated, and what races, depend on the second compiler. -->
+    <!-- Enable all JIT tiers, because the allocation and concurrency tests depend on C2. -->
     <test.jit/>
-    <!-- They compute, and do not wait. -->
+    <!-- These tests are CPU-bound. -->
     <test.forks>2</test.forks>
   </properties>
 
   <dependencyManagement>
     <dependencies>
-      <!-- Lincheck's own dependencies disagree about these. -->
+      <!-- Pinned because Lincheck's transitive dependencies require conflicting versions. -->
       <dependency>
         <groupId>org.jetbrains.kotlin</groupId>
         <artifactId>kotlin-stdlib</artifactId>
@@ -86,7 +86,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The fixtures, and what etcd wrote, for the tests of the other modules. -->
+        <!-- Publishes the test fixtures and etcd golden files for use by other modules. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

@@ -11,7 +11,7 @@
 
   <artifactId>rafthttp-server</artifactId>
   <name>rafthttp server</name>
-  <description>Inbound: the servlets peers dial, over jetty-server; and the facade that puts both halves together.</description>
+  <description>The inbound half of the transport (servlets on jetty-server) and the facade that combines both halves.</description>
 
   <dependencies>
     <dependency>
@@ -27,14 +27,14 @@
       <artifactId>jetty-ee11-servlet</artifactId>
     </dependency>
     <dependency>
-      <!-- The fixtures, and what etcd wrote. -->
+      <!-- Test fixtures and golden files captured from etcd. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The example of docs/guides/library.md. -->
+      <!-- Used by the example in docs/guides/library.md. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-metrics</artifactId>
       <scope>test</scope>
@@ -45,7 +45,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- A user's own server that speaks HTTP/2. -->
+      <!-- Used to test embedding in an HTTP/2 server. -->
       <groupId>org.eclipse.jetty.http2</groupId>
       <artifactId>jetty-http2-server</artifactId>
       <scope>test</scope>

@@ -13,7 +13,7 @@
 
   <artifactId>rafthttp-admin</artifactId>
   <name>rafthttp admin</name>
-  <description>What sidecar and relay share: the HTTP API server, events, tap, fault injection, metrics and the dashboard.</description>
+  <description>Shared by the sidecar and the relay: the HTTP API server, events, tap, fault injection, metrics and the dashboard.</description>
 
   <dependencies>
     <dependency>
@@ -57,7 +57,7 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <!-- The dashboard's charts. -->
+      <!-- Charting library for the dashboard. -->
       <groupId>org.webjars.npm</groupId>
       <artifactId>uplot</artifactId>
       <scope>runtime</scope>

@@ -13,7 +13,7 @@
 
   <artifactId>rafthttp-cli</artifactId>
   <name>rafthttp CLI</name>
-  <description>The command line: options, logging, and the commands sidecar, relay, tap, decode and others.</description>
+  <description>The rafthttp command-line interface: sidecar, relay, tap, decode and other commands.</description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -33,7 +33,7 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
-      <!-- Options choose the format and the level of the log. -->
+      <!-- Compile scope, because the log format and level are configured programmatically. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>compile</scope>

@@ -13,7 +13,7 @@
   <artifactId>rafthttp-dist</artifactId>
   <packaging>pom</packaging>
   <name>rafthttp distribution</name>
-  <description>What runs without a build: bin/rafthttp and all it needs but Java, in target/rafthttp-VERSION.tar.gz.</description>
+  <description>The binary distribution: target/rafthttp-VERSION.tar.gz, with the launcher and all dependencies except Java.</description>
 
   <dependencies>
     <dependency>
@@ -21,7 +21,7 @@
       <artifactId>rafthttp-cli</artifactId>
     </dependency>
     <dependency>
-      <!-- The parent has it for tests only, which would hide that it is delivered, and its licence. -->
+      <!-- Overrides the parent's test scope, which would exclude it from the distribution and the license report. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>runtime</scope>
@@ -31,7 +31,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- A jar of an earlier build would stay on the class path. -->
+        <!-- Remove jars from earlier builds, which would otherwise remain on the class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
@@ -60,12 +60,12 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The archive has those of the commands. -->
+            <!-- The archive ships the jars of the other modules instead. -->
             <id>class-path</id>
             <phase>none</phase>
           </execution>
           <execution>
-            <!-- The licences that the jars carry, where they can be read without unpacking one. -->
+            <!-- Extract the license files from the jars, so that they can be read directly. -->
             <id>licenses</id>
             <phase>package</phase>
             <goals>
@@ -80,7 +80,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- So that nothing has to be unpacked at run time. -->
+            <!-- Extract the native libraries now, so that nothing is unpacked at run time. -->
             <id>native</id>
             <phase>package</phase>
             <goals>
@@ -90,7 +90,7 @@
               <includeArtifactIds>zstd-jni</includeArtifactIds>
               <includes>linux/amd64/*,linux/aarch64/*,linux/ppc64le/*,linux/s390x/*,darwin/*/*</includes>
               <outputDirectory>${project.build.directory}/native</outputDirectory>
-              <!-- The shared markers would say that the licenses' execution has unpacked this jar. -->
+              <!-- With shared markers, this jar would be skipped as already unpacked by the licenses execution. -->
               <markersDirectory>${project.build.directory}/native/markers</markersDirectory>
             </configuration>
           </execution>
@@ -101,7 +101,7 @@
         <artifactId>maven-assembly-plugin</artifactId>
         <executions>
           <execution>
-            <!-- target/rafthttp, which bin/rafthttp of the checkout runs. -->
+            <!-- Creates target/rafthttp, which the checkout's bin/rafthttp runs. -->
             <id>folder</id>
             <phase>package</phase>
             <goals>
@@ -131,10 +131,10 @@
               <attach>false</attach>
               <tarLongFileMode>posix</tarLongFileMode>
               <archiverConfig>
-                <!-- Of jars without a licence. -->
+                <!-- Some jars contain no license file. -->
                 <includeEmptyDirs>false</includeEmptyDirs>
               </archiverConfig>
-              <!-- With project.build.outputTimestamp: the same bytes, whoever builds. -->
+              <!-- Required for reproducible archives, together with project.build.outputTimestamp. -->
               <overrideUid>0</overrideUid>
               <overrideUserName>root</overrideUserName>
               <overrideGid>0</overrideGid>
@@ -152,7 +152,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- All that the archive holds has one of these licences. They stand in licenses/THIRD-PARTY.txt. -->
+            <!-- Every bundled dependency must use an allowed license. They are listed in licenses/THIRD-PARTY.txt. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>license-maven-plugin</artifactId>
             <version>2.7.1</version>
@@ -172,7 +172,7 @@
               <thirdPartyFilename>THIRD-PARTY.txt</thirdPartyFilename>
               <failOnMissing>true</failOnMissing>
               <failOnBlacklist>true</failOnBlacklist>
-              <!-- One name per licence: the first, for all that poms write. -->
+              <!-- Normalizes license names. The first name in each list is canonical. -->
               <licenseMerges>
                 <licenseMerge>Apache-2.0|Apache 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
                 <licenseMerge>BSD-2-Clause|BSD 2-Clause License</licenseMerge>
@@ -181,7 +181,7 @@
                 <licenseMerge>CC0-1.0|Public Domain, per Creative Commons CC0</licenseMerge>
                 <licenseMerge>GPL-2.0 with classpath exception|GPL2 w/ CPE</licenseMerge>
               </licenseMerges>
-              <!-- A library that offers several licences needs only one of these. -->
+              <!-- A multi-licensed library needs to match only one of these. -->
               <includedLicenses>
                 <includedLicense>Apache-2.0</includedLicense>
                 <includedLicense>BSD-2-Clause</includedLicense>

@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-junit</artifactId>
   <name>rafthttp JUnit</name>
-  <description>A JUnit extension that stands between the members of a Raft cluster, breaks their links, and checks that Raft held.</description>
+  <description>A JUnit extension that injects network faults between the members of a Raft cluster and checks Raft safety properties.</description>
 
   <dependencies>
     <dependency>
@@ -22,11 +22,11 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <!-- Users bring theirs. -->
+      <!-- Provided by the user. -->
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
+      <!-- Test fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>
@@ -53,7 +53,7 @@
             <configuration>
               <rules>
                 <bannedDependencies>
-                  <message>The module cli would bring picocli and logback to users, who choose their own.</message>
+                  <message>Do not depend on the CLI module: it would force picocli and Logback on users.</message>
                   <excludes>
                     <exclude>dev.rafthttp:rafthttp-cli</exclude>
                     <exclude>info.picocli</exclude>

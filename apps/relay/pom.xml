@@ -13,7 +13,7 @@
 
   <artifactId>rafthttp-relay</artifactId>
   <name>rafthttp relay</name>
-  <description>The relay between unmodified etcd members.</description>
+  <description>A relay for the peer traffic of unmodified etcd members.</description>
 
   <dependencies>
     <dependency>

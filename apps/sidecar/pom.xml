@@ -13,7 +13,7 @@
 
   <artifactId>rafthttp-sidecar</artifactId>
   <name>rafthttp sidecar</name>
-  <description>The transport of a Raft node in any language, behind an HTTP API.</description>
+  <description>A sidecar that provides the Raft transport to nodes in any language through an HTTP API.</description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -47,7 +47,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The example of docs/guides/monitoring.md. -->
+      <!-- Used by the example in docs/guides/monitoring.md. -->
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-testing</artifactId>
       <scope>test</scope>

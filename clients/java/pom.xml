@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-sidecar-client</artifactId>
   <name>rafthttp sidecar client</name>
-  <description>The node side of a sidecar for a Raft node in Java: messages, events and status, over jetty-client.</description>
+  <description>A Java client for the sidecar API (messages, events and status), built on jetty-client.</description>
 
   <dependencies>
     <dependency>
@@ -28,14 +28,14 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
+      <!-- Test fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- What a test simulates the sidecar with. -->
+      <!-- Used to simulate the sidecar in tests. -->
       <groupId>org.eclipse.jetty</groupId>
       <artifactId>jetty-server</artifactId>
       <scope>test</scope>
@@ -55,7 +55,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The fixtures, for the tests of the other modules. -->
+        <!-- Publishes the test fixtures for use by other modules. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

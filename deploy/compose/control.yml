@@ -1,9 +1,9 @@
-# The control of docs/design/cluster-tests.md: the store of examples/go-raft on etcd's own transport, without sidecars.
+# The control group for docs/design/cluster-tests.md: examples/go-raft on etcd's own transport, without sidecars.
 #
 #   docker compose -f deploy/compose/control.yml up
 #   curl -X PUT -d hello http://127.0.0.1:8481/kv/greeting
 #
-# A node listens at the host name of its peer URL, which extra_hosts maps to all addresses of its container.
+# Each node listens on the host name in its peer URL, which extra_hosts maps to 0.0.0.0.
 
 x-node: &node
   image: rafthttp-control-raft
@@ -17,7 +17,7 @@ x-node: &node
     - --node=etcd
     - --data=/var/lib/raft/data
     - --listen=0.0.0.0:8080
-  # A node that leaks memory must not take the host down.
+  # Protect the host from a node that leaks memory.
   mem_limit: 4g
 
 services:
@@ -52,7 +52,7 @@ services:
     volumes: ["node-c:/var/lib/raft"]
     ports: ["127.0.0.1:8483:8080"]
 
-  # A fourth member, as in raft.yml.
+  # An optional fourth member; see raft.yml.
   node-d:
     <<: *node
     profiles: [join]
@@ -67,7 +67,7 @@ services:
     ports: ["127.0.0.1:8484:8080"]
 
 networks:
-  # Internal, so that the published ports use the other network and survive a partition.
+  # Marked internal so that published ports use the clients network and remain reachable during a partition.
   peers:
     internal: true
   clients:

@@ -1,12 +1,12 @@
-# Three etcd members that know nothing of it, each with a relay beside it:
+# Three unmodified etcd members, each with its own relay:
 #
 #   docker compose -f deploy/compose/etcd.yml up
 #   ETCDCTL_API=3 etcdctl --endpoints 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379 endpoint status
 #
-# ETCD_VERSION in the environment chooses the version of etcd when the images are built: ETCD_VERSION=3.5.30 docker compose … build
+# Set ETCD_VERSION when building the images to select the etcd version, for example ETCD_VERSION=3.5.30.
 #
-# A member and its relay have a network of their own, in which the relay is every other member: etcd -> relay -> relay -> etcd.
-# A relay keeps a snapshot for its member below /var/lib/rafthttp until it is complete: docs/guides/relay.md#snapshots.
+# Each member shares a private network with its relay, where all peer names resolve to the relay. Traffic flows etcd ->
+# relay -> relay -> etcd. Relays buffer incoming snapshots in /var/lib/rafthttp; see docs/guides/relay.md#snapshots.
 
 x-relay: &relay
   image: rafthttp
@@ -16,7 +16,7 @@ x-relay: &relay
 x-relay-environment: &relay-environment
   RAFTHTTP_INITIAL_CLUSTER: &frontends a=http://frontend-a:2371,b=http://frontend-b:2372,c=http://frontend-c:2373
   RAFTHTTP_LISTEN_NODE: http://127.0.0.1:2381
-  # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
+  # Log Raft safety violations at ERROR level; see docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   JAVA_OPTS: -Xmx256m
 
@@ -33,7 +33,7 @@ x-etcd-environment: &etcd-environment
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_DATA_DIR: /var/lib/etcd/data
-  # A member that was cut off does not make the others elect anew when it is back.
+  # Prevent a partitioned member from triggering an election when it rejoins.
   ETCD_PRE_VOTE: "true"
   ETCD_LOGGER: zap
 

@@ -1,13 +1,13 @@
-# Three members of a key-value store on go.etcd.io/raft or raft-rs, each with its sidecar:
+# A three-member key-value store built on go.etcd.io/raft or raft-rs, with one sidecar per node:
 #
 #   docker compose -f deploy/compose/raft.yml up
 #   curl -X PUT -d hello http://127.0.0.1:8181/kv/greeting
 #   curl http://127.0.0.1:8183/kv/greeting
 #
-# RAFT_NODE in the environment chooses the store: go, which is examples/go-raft; sharded, which is examples/go-raft/sharded with
-# 64 groups; or rust, which is examples/rust-raft. PORT_PREFIX replaces the 818 of the ports, and SIDECAR_JAVA_OPTS sets JVM options.
+# RAFT_NODE selects the store: go (examples/go-raft), sharded (examples/go-raft/sharded, 64 groups) or rust
+# (examples/rust-raft). PORT_PREFIX replaces the 818 in the published ports, and SIDECAR_JAVA_OPTS sets JVM options.
 #
-# A node reaches its sidecar over a Unix socket, as in docker-compose.yml. docs/design/cluster-tests.md breaks both.
+# Nodes connect to their sidecars over Unix sockets. The fault tests in docs/design/cluster-tests.md use this file.
 
 x-sidecar: &sidecar
   image: rafthttp
@@ -17,10 +17,10 @@ x-sidecar: &sidecar
   networks: [peers]
 
 x-sidecar-environment: &sidecar-environment
-  # At any address, since that of the container changes when it is connected to the network again.
+  # Listen on all interfaces, because the container's address changes when it reconnects to the network.
   RAFTHTTP_LISTEN_PEER_URLS: http://0.0.0.0:2380
   RAFTHTTP_LISTEN_NODE: unix:/run/rafthttp/node.sock
-  # An ERROR line tells of a member that violates a safety property: docs/guides/safety-checker.md.
+  # Log Raft safety violations at ERROR level; see docs/guides/safety-checker.md.
   RAFTHTTP_CHECK_SAFETY: "true"
   JAVA_OPTS: ${SIDECAR_JAVA_OPTS:--Xmx256m}
 
@@ -36,7 +36,7 @@ x-node: &node
     - --node=unix:/run/rafthttp/node.sock
     - --data=/var/lib/raft/data
     - --listen=0.0.0.0:8080
-  # A node that leaks memory must not take the host down.
+  # Protect the host from a node that leaks memory.
   mem_limit: 4g
   networks: [clients]
 

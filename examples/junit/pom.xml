@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-junit-examples</artifactId>
   <name>rafthttp JUnit examples</name>
-  <description>Tests of clusters as users may write them, with etcd and with MicroRaft. Tests only; never published.</description>
+  <description>Example JUnit tests for etcd and MicroRaft clusters. Not published.</description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>

@@ -4,12 +4,12 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- No parent, so that you can copy this directory and start your own project from it. -->
+  <!-- This POM has no parent, so that you can copy the directory as a starting point for your own project. -->
   <groupId>dev.rafthttp</groupId>
   <artifactId>rafthttp-kvstore</artifactId>
   <version>0.1.0</version>
   <name>rafthttp key-value store</name>
-  <description>A replicated key-value store on MicroRaft: a cluster in one process, or nodes beside sidecars.</description>
+  <description>A replicated key-value store built on MicroRaft. Runs as a single-process cluster or as nodes with sidecars.</description>
 
   <properties>
     <rafthttp.version>0.1.0</rafthttp.version>
@@ -17,7 +17,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <maven.deploy.skip>true</maven.deploy.skip>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- For rafthttp's own build, which skips the unit tests when it runs the integration tests. -->
+    <!-- Used by the rafthttp build to skip unit tests when running integration tests. -->
     <skipTests>false</skipTests>
     <skipUnitTests>${skipTests}</skipUnitTests>
   </properties>
@@ -117,7 +117,7 @@
         <version>3.5.1</version>
       </plugin>
       <plugin>
-        <!-- The class path of bin/kvstore. -->
+        <!-- Copies the class path for bin/kvstore. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.9.0</version>
         <executions>

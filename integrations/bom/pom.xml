@@ -14,7 +14,7 @@
   <artifactId>rafthttp-bom</artifactId>
   <packaging>pom</packaging>
   <name>rafthttp BOM</name>
-  <description>One version for all of rafthttp's libraries. It sets no version of any other library.</description>
+  <description>Bill of materials for the rafthttp libraries. Does not manage third-party dependencies.</description>
 
   <dependencyManagement>
     <dependencies>
@@ -69,7 +69,8 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Publishes it without its parent, whose versions of Jetty, protobuf and others would be imported too. -->
+        <!-- Publish without the parent, so that importing the BOM does not pin Jetty, protobuf or other
+             dependencies. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
         <configuration>

@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-metrics</artifactId>
   <name>rafthttp metrics</name>
-  <description>What a transport counts, for Prometheus and for Micrometer.</description>
+  <description>Transport metrics for Prometheus and Micrometer.</description>
 
   <dependencies>
     <dependency>
@@ -20,18 +20,18 @@
       <artifactId>rafthttp-core</artifactId>
     </dependency>
     <dependency>
-      <!-- Only names and values; how they are exported is the user's choice. -->
+      <!-- Data model only. Users choose their own exporter. -->
       <groupId>io.prometheus</groupId>
       <artifactId>prometheus-metrics-model</artifactId>
     </dependency>
     <dependency>
-      <!-- For those who use it, and bring it. -->
+      <!-- Optional; provided by the user. -->
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
+      <!-- Test fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>

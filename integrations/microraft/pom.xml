@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-microraft</artifactId>
   <name>rafthttp MicroRaft</name>
-  <description>MicroRaft's transport over this one: its messages as raftpb's.</description>
+  <description>A MicroRaft transport built on rafthttp that maps MicroRaft messages to raftpb.</description>
 
   <dependencies>
     <dependency>
@@ -28,14 +28,14 @@
       <artifactId>microraft</artifactId>
       <exclusions>
         <exclusion>
-          <!-- A plugin of its build that MicroRaft lists as a dependency; it brings half of Maven, and JUnit 3. -->
+          <!-- MicroRaft declares this build plugin as a dependency, which pulls in much of Maven and JUnit 3. -->
           <groupId>net.ju-n.maven.plugins</groupId>
           <artifactId>checksum-maven-plugin</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
+      <!-- Test fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>
@@ -51,12 +51,12 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The fixtures, for the tests of the other modules. -->
+        <!-- Publishes the test fixtures for use by other modules. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- A descriptor would have to name MicroRaft's module, which has no stable name. -->
+            <!-- No module descriptor, because MicroRaft has no stable module name to require. -->
             <id>default-jar</id>
             <configuration>
               <archive>

@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-safety</artifactId>
   <name>rafthttp safety</name>
-  <description>Checks Raft's safety properties in the messages between the members.</description>
+  <description>Checks Raft safety properties by observing the messages between members.</description>
 
   <dependencies>
     <dependency>
@@ -20,7 +20,7 @@
       <artifactId>rafthttp-core</artifactId>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
+      <!-- Test fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>

@@ -12,7 +12,7 @@
 
   <artifactId>rafthttp-zstd</artifactId>
   <name>rafthttp zstd</name>
-  <description>Compression of streams and snapshots with zstd. It has native code.</description>
+  <description>zstd compression for streams and snapshots. Uses a native library.</description>
 
   <dependencies>
     <dependency>
@@ -29,7 +29,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
+      <!-- Test fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>

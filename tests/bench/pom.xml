@@ -12,13 +12,13 @@
 
   <artifactId>rafthttp-bench</artifactId>
   <name>rafthttp bench</name>
-  <description>Measures the transport end to end, in the form of its peers' programs.</description>
+  <description>End-to-end benchmarks that compare the transport with alternative implementations.</description>
 
   <properties>
-    <!-- Of commands and tests, not of a library that somebody calls. -->
+    <!-- This module has no public API, so it needs no Javadoc. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- Here and not in the parent, or jetcd would get some of it in the tests against etcd. -->
+    <!-- Imported here instead of in the parent, where it would override jetcd's dependencies. -->
     <grpc.version>1.85.1</grpc.version>
     <surefire.skip>${skipTests}</surefire.skip>
   </properties>
@@ -33,7 +33,7 @@
       <artifactId>rafthttp-zstd</artifactId>
     </dependency>
     <dependency>
-      <!-- Its key-value store on MicroRaft. -->
+      <!-- The MicroRaft key-value store used in benchmarks. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-kvstore</artifactId>
       <exclusions>
@@ -64,7 +64,7 @@
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
     </dependency>
-    <!-- A peer to compare with; nothing but this module may have it on its class path. -->
+    <!-- Used only as a benchmark baseline. No other module may depend on it. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
@@ -107,7 +107,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- The class path of bin/rafthttp-bench. -->
+        <!-- Copies the class path for bin/rafthttp-bench. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
       </plugin>

@@ -13,7 +13,7 @@
 
   <artifactId>rafthttp-browser-tests</artifactId>
   <name>rafthttp browser tests</name>
-  <description>The dashboard, and the protection of the API, in a real browser.</description>
+  <description>Browser tests for the dashboard and the API's security protections.</description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -29,7 +29,7 @@
       <scope>test</scope>
       <exclusions>
         <exclusion>
-          <!-- Node.js for every platform. The tests use the node on the PATH. -->
+          <!-- Bundles Node.js for every platform. The tests use node from the PATH instead. -->
           <groupId>com.microsoft.playwright</groupId>
           <artifactId>driver-bundle</artifactId>
         </exclusion>

@@ -12,10 +12,10 @@
 
   <artifactId>rafthttp-chaos</artifactId>
   <name>rafthttp chaos tests</name>
-  <description>Breaks the clusters of the compose files in every way a network can, while it writes to them. Never published.</description>
+  <description>Fault injection tests that run the Compose clusters under write load. Not published.</description>
 
   <properties>
-    <!-- Of commands and tests, not of a library that somebody calls. -->
+    <!-- This module has no public API, so it needs no Javadoc. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
@@ -41,13 +41,13 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <!-- Its options, which the manifests set. -->
+      <!-- Used to validate the options in the Kubernetes manifests. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-cli</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- With the next two, Kubernetes' own types, and a Jackson to read them with. No client. -->
+      <!-- This and the next two dependencies provide the Kubernetes model classes and Jackson, without the client. -->
       <groupId>io.fabric8</groupId>
       <artifactId>kubernetes-model-apps</artifactId>
       <scope>test</scope>
@@ -76,7 +76,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The class path of bin/rafthttp-cluster. -->
+        <!-- Copies the class path for bin/rafthttp-cluster. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
       </plugin>

@@ -12,10 +12,10 @@
 
   <artifactId>rafthttp-conformance</artifactId>
   <name>rafthttp conformance</name>
-  <description>Tries any implementation of etcd's peer protocol, rule by rule. Never published.</description>
+  <description>A conformance suite for implementations of etcd's peer protocol. Not published.</description>
 
   <properties>
-    <!-- Of commands and tests, not of a library that somebody calls. -->
+    <!-- This module has no public API, so it needs no Javadoc. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
@@ -32,7 +32,7 @@
       <artifactId>zstd-jni</artifactId>
     </dependency>
     <dependency>
-      <!-- Only for the classes that protoc generates from raft.proto. -->
+      <!-- Needed only for the classes generated from raft.proto. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
     </dependency>
@@ -51,7 +51,7 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <!-- The sidecar and the relay, which tests start in JVMs of their own with their own class path. -->
+      <!-- Tests launch the sidecar and the relay in separate JVMs from the test class path. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-cli</artifactId>
       <scope>test</scope>
@@ -65,7 +65,7 @@
   <build>
     <resources>
       <resource>
-        <!-- The captures that the codecs' tests have, without those that are large. -->
+        <!-- The codec golden files, excluding the large ones. -->
         <directory>${maven.multiModuleProjectDirectory}/rafthttp-core/src/test/resources</directory>
         <includes>
           <include>golden*/**</include>
@@ -79,7 +79,7 @@
     </resources>
     <plugins>
       <plugin>
-        <!-- The class path of bin/rafthttp-conformance. -->
+        <!-- Copies the class path for bin/rafthttp-conformance. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
       </plugin>

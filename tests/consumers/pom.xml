@@ -14,7 +14,7 @@
   <artifactId>rafthttp-consumer-tests</artifactId>
   <packaging>pom</packaging>
   <name>rafthttp consumer tests</name>
-  <description>Builds and runs the projects in src/it, which use the library as its users do, beside other libraries.</description>
+  <description>Builds and runs the sample projects in src/it, which combine rafthttp with other common libraries.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -25,7 +25,7 @@
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
   </properties>
 
-  <!-- These are installed for the projects. -->
+  <!-- These artifacts are installed for the consumer projects. -->
   <dependencies>
     <dependency>
       <groupId>dev.rafthttp</groupId>
@@ -64,7 +64,7 @@
         <configuration>
           <skipInstallation>${skipTests}</skipInstallation>
           <skipInvocation>${skipTests}</skipInvocation>
-          <!-- Not the user's repository, where this build would stay as a snapshot. -->
+          <!-- Use a separate repository to avoid installing this build in the user's local repository. -->
           <localRepositoryPath>${project.build.directory}/repository</localRepositoryPath>
           <cloneProjectsTo>${project.build.directory}/it</cloneProjectsTo>
           <goals>

@@ -12,10 +12,10 @@
 
   <artifactId>rafthttp-interop</artifactId>
   <name>rafthttp interop</name>
-  <description>Real etcd members, with and without the relay between them. Tests only; never published.</description>
+  <description>Interoperability tests against real etcd members, with and without relays. Not published.</description>
 
   <properties>
-    <!-- Of commands and tests, not of a library that somebody calls. -->
+    <!-- This module has no public API, so it needs no Javadoc. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
@@ -27,7 +27,7 @@
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <!-- jetcd asks for some of Netty in 4.1 and some in 4.2. -->
+        <!-- jetcd depends on a mix of Netty 4.1 and 4.2 modules. -->
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
         <version>${netty.version}</version>
@@ -39,7 +39,7 @@
 
   <dependencies>
     <dependency>
-      <!-- The relay, which tests start in JVMs of its own with their own class path. -->
+      <!-- Tests launch the relay in separate JVMs from the test class path. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-cli</artifactId>
       <scope>test</scope>
@@ -56,7 +56,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The fixtures. -->
+      <!-- Test fixtures. -->
       <groupId>dev.rafthttp</groupId>
       <artifactId>rafthttp-core</artifactId>
       <type>test-jar</type>

@@ -12,14 +12,14 @@
 
   <artifactId>rafthttp-network</artifactId>
   <name>rafthttp network</name>
-  <description>Members behind real proxies, and across a WAN at packet level. Tests only; never published.</description>
+  <description>Network tests with real proxies and packet-level WAN emulation. Not published.</description>
 
   <properties>
-    <!-- Of commands and tests, not of a library that somebody calls. -->
+    <!-- This module has no public API, so it needs no Javadoc. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
-    <!-- Both compilers: the tests run for minutes, and AES is slow without C2. -->
+    <!-- Enable C2: these tests run for minutes, and AES is slow without it. -->
     <test.jit/>
   </properties>
 

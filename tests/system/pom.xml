@@ -13,7 +13,7 @@
 
   <artifactId>rafthttp-system-tests</artifactId>
   <name>rafthttp system tests</name>
-  <description>Tests across modules: dependencies, the documented commands, processes, the distribution, and clients in other languages.</description>
+  <description>Cross-module tests for dependencies, documented commands, processes, the distribution and non-Java clients.</description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>

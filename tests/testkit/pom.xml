@@ -13,7 +13,7 @@
 
   <artifactId>rafthttp-testkit</artifactId>
   <name>rafthttp testkit</name>
-  <description>What tests share: processes, ports, paths, log capture and defaults for waiting. Depends on no other module.</description>
+  <description>Shared test utilities for processes, ports, paths, log capture and timeouts. Has no dependencies on other modules.</description>
 
   <properties>
     <maven.javadoc.skip>true</maven.javadoc.skip>

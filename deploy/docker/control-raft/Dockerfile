@@ -1,5 +1,5 @@
-# The key-value store of examples/go-raft on etcd's transport, for deploy/compose/control.yml.
-# BUILD_IMAGE contains Go or the built store; .ci/cluster-tests creates the latter where no image can be pulled.
+# examples/go-raft on etcd's transport, for deploy/compose/control.yml.
+# BUILD_IMAGE must contain either Go or a prebuilt store, which .ci/cluster-tests uses for offline builds.
 ARG BUILD_IMAGE=golang:1.26-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 

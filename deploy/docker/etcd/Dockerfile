@@ -1,12 +1,12 @@
-# etcd in one of its versions, for deploy/compose/etcd.yml.
-# Has Go, which builds etcd, or has etcd already; .ci/cluster-tests makes such an image where none can be pulled.
+# etcd image for deploy/compose/etcd.yml.
+# BUILD_IMAGE must contain either Go or a prebuilt etcd, which .ci/cluster-tests uses for offline builds.
 ARG BUILD_IMAGE=golang:1.26-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM ${BUILD_IMAGE} AS build
 ARG ETCD_VERSION=3.7.3
 WORKDIR /build
-# 3.4 is no Go module, but a package of Debian.
+# etcd 3.4 is not available as a Go module, so install the Debian package.
 RUN if [ -x /usr/local/bin/etcd ]; then exit; fi; \
     case $ETCD_VERSION in \
         3.4.*) apt-get update \

@@ -1,5 +1,5 @@
-# The key-value store of examples/go-raft, for deploy/compose/raft.yml.
-# Has Go, which builds the store, or has the store already; .ci/cluster-tests makes such an image where none can be pulled.
+# The examples/go-raft key-value store, for deploy/compose/raft.yml.
+# BUILD_IMAGE must contain either Go or a prebuilt store, which .ci/cluster-tests uses for offline builds.
 ARG BUILD_IMAGE=golang:1.26-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 

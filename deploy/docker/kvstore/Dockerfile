@@ -1,4 +1,5 @@
-# The key-value store of examples/kvstore, for docker-compose.yml and deploy/kubernetes. The arguments are those of ./Dockerfile.
+# The examples/kvstore key-value store, for docker-compose.yml and deploy/kubernetes. Accepts the same build arguments
+# as the root Dockerfile.
 ARG BASE_IMAGE=eclipse-temurin:25-jre
 ARG BUILD_IMAGE=maven:3-eclipse-temurin-17
 
@@ -16,7 +17,7 @@ RUN if [ "$ARCHIVE" != packaged ]; then \
 
 FROM ${BASE_IMAGE}
 COPY --from=build /opt/kvstore /opt/kvstore
-# A short demo records the class data archive, which shortens a node's restart.
+# Run a short demo to record a CDS archive, which speeds up node restarts.
 RUN JAVA_OPTS='-XX:ArchiveClassesAtExit=/opt/kvstore/target/classes.jsa -Xlog:cds*=off' \
         /opt/kvstore/bin/kvstore demo --seconds 1 \
     && install -d -o 65532 -g 65532 /var/lib/rafthttp /run/rafthttp

@@ -1,5 +1,5 @@
-# The key-value store of examples/rust-raft, for deploy/compose/raft.yml.
-# Has Rust, which builds the store, or has the store already; .ci/cluster-tests makes such an image where none can be pulled.
+# The examples/rust-raft key-value store, for deploy/compose/raft.yml.
+# BUILD_IMAGE must contain either Rust or a prebuilt store, which .ci/cluster-tests uses for offline builds.
 ARG BUILD_IMAGE=rust:1-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 

@@ -1,4 +1,4 @@
-# Three members do without one, and no more. With five members one at a time leaves a margin for an accident.
+# A three-member cluster tolerates one unavailable member. With five, this leaves room for one unplanned failure.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

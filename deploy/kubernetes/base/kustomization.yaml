@@ -1,4 +1,4 @@
-# A Raft cluster of three members, each a pod with the node and its sidecar: docs/guides/kubernetes.md.
+# A three-member Raft cluster. Each pod runs a node and its sidecar. See docs/guides/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -7,7 +7,8 @@ resources:
   - services.yaml
   - statefulset.yaml
 configMapGenerator:
-  # As many members as the StatefulSet has replicas. IDs are derived from this list: it is for life, as the documentation says.
+  # Must match the StatefulSet's replica count. Member IDs are derived from this list, so never change it after
+  # bootstrap.
   - name: rafthttp-members
     literals:
       - "RAFTHTTP_INITIAL_CLUSTER=\

@@ -1,4 +1,4 @@
-# Only members reach the port for peers, which asks nobody who they are unless there is TLS. Everybody reaches the store.
+# Restricts the peer port, which is unauthenticated without TLS, to cluster members. The client port is unrestricted.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-# Gives every pod its name, rafthttp-0.rafthttp and so on.
+# Headless service that provides stable pod DNS names, such as rafthttp-0.rafthttp.
 apiVersion: v1
 kind: Service
 metadata:
@@ -7,7 +7,7 @@ metadata:
     app.kubernetes.io/name: rafthttp
 spec:
   clusterIP: None
-  # A member is ready when the cluster has a leader, and there is none until the members have found each other.
+  # Pods become ready only after a leader is elected, so they must be able to resolve each other before then.
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: rafthttp
@@ -16,7 +16,7 @@ spec:
       port: 2380
       targetPort: peer
 ---
-# Where clients go: any member that is ready, which sends them on to the leader.
+# Client service. Routes to any ready member, which redirects writes to the leader.
 apiVersion: v1
 kind: Service
 metadata:

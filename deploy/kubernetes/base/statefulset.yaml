@@ -7,9 +7,9 @@ metadata:
 spec:
   serviceName: rafthttp
   replicas: 3
-  # All at once, since the first is not ready before there is a second. Updates still go one by one.
+  # Start pods in parallel, because none becomes ready without a quorum. Updates still roll one pod at a time.
   podManagementPolicy: Parallel
-  # Between two restarts of an update: time to catch up with the log.
+  # Let each member catch up with the log before a rolling update restarts the next one.
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -20,21 +20,21 @@ spec:
         app.kubernetes.io/name: rafthttp
     spec:
       automountServiceAccountToken: false
-      # Else the Service rafthttp-kv would set RAFTHTTP_KV_PORT and more, which look like options.
+      # Service links would inject variables such as RAFTHTTP_KV_PORT, which look like options.
       enableServiceLinks: false
-      # Above --shutdown-grace, 5 s.
+      # Must exceed --shutdown-grace (5 s by default).
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
-        # Makes the volume writable for that user.
+        # Makes the volume writable by the non-root user.
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
-        # Only a preference, so that the cluster comes up on a single machine too.
+        # Soft constraints, so that the cluster can also run on a single machine.
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -49,10 +49,10 @@ spec:
               app.kubernetes.io/name: rafthttp
       initContainers:
         - name: sidecar
-          # A native sidecar: it starts before the node and is stopped after it, so a leader can hand over.
+          # A native sidecar starts before the node and stops after it, so that a leader can transfer leadership.
           restartPolicy: Always
           image: rafthttp
-          # Without a tag the default would be Always, and an image that was loaded into the machines would not do.
+          # Untagged images default to Always, which would ignore a locally loaded image.
           imagePullPolicy: IfNotPresent
           args:
             - sidecar
@@ -68,20 +68,20 @@ spec:
                   key: RAFTHTTP_INITIAL_CLUSTER
             - name: RAFTHTTP_LISTEN_PEER_URLS
               value: http://0.0.0.0:2380
-            # Containers of a pod share loopback. Probes ask here as well.
+            # Containers in a pod share the loopback interface. The probes also use this address.
             - name: RAFTHTTP_LISTEN_NODE
               value: http://127.0.0.1:2381
             - name: RAFTHTTP_STATE_DIR
               value: /var/lib/rafthttp/state
             - name: RAFTHTTP_SNAPSHOT_DIR
               value: /var/lib/rafthttp/snapshots
-            # Half of the memory for the heap, where the default is a quarter.
+            # Use half of the container memory for the heap instead of the default quarter.
             - name: JAVA_OPTS
               value: -XX:MaxRAMPercentage=50
           ports:
             - name: peer
               containerPort: 2380
-          # The kubelet reaches no loopback, so the check runs inside.
+          # The kubelet cannot reach the pod's loopback interface, so use exec probes.
           startupProbe:
             exec:
               command:
@@ -104,8 +104,9 @@ spec:
                 - /readyz
             periodSeconds: 5
             timeoutSeconds: 3
-          # The heap is half of the limit, and the queues' limits follow from the heap. Request and limit are equal, so that
-          # another pod's growth does not evict it. There is no CPU limit: a throttled heartbeat costs an election.
+          # The heap is half of the memory limit, and queue limits are derived from the heap. The request equals the
+          # limit to avoid eviction under memory pressure. There is no CPU limit, because throttling delays heartbeats
+          # and causes elections.
           resources:
             requests:
               cpu: 100m
@@ -121,11 +122,11 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/rafthttp
-            # Only for the JVM's diagnostic tools.
+            # Used only by JVM diagnostic tools.
             - name: sidecar-tmp
               mountPath: /tmp
       containers:
-        # Your own Raft node goes here.
+        # Replace this container with your own Raft node.
         - name: node
           image: rafthttp-kvstore
           imagePullPolicy: IfNotPresent
@@ -177,7 +178,7 @@ spec:
               port: kv
             periodSeconds: 5
             timeoutSeconds: 3
-          # The store is in memory, half of which is heap; the log is on disk.
+          # The store keeps its data on the heap, which is half of the memory limit, and its log on disk.
           resources:
             requests:
               cpu: 100m
@@ -193,11 +194,11 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/rafthttp
-            # SQLite's driver unpacks its native library there.
+            # The SQLite driver extracts its native library to /tmp.
             - name: node-tmp
               mountPath: /tmp
       volumes:
-        # One each: both JVMs are process 1, and would write the same file of counters.
+        # Separate volumes, because both JVMs run as PID 1 and would write the same hsperfdata file.
         - name: sidecar-tmp
           emptyDir:
             sizeLimit: 64Mi

@@ -1,4 +1,4 @@
-# Five members. The number stands in two places, as many times as there are members in each list.
+# A five-member cluster. The replica count must match the length of both member lists.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-# Peers speak TLS and show each other certificates, from a Secret that is not made here: docs/guides/kubernetes.md.
+# Enables mutual TLS between peers. Create the certificate Secret separately; see docs/guides/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

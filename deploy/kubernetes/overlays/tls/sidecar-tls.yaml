@@ -19,7 +19,7 @@ spec:
             - name: RAFTHTTP_PEER_CLIENT_CERT_AUTH
               value: "true"
           volumeMounts:
-            # The whole folder: a file mounted by subPath would never change.
+            # Mount the whole directory, because subPath mounts do not receive Secret updates.
             - name: peer-tls
               mountPath: /etc/rafthttp/tls
               readOnly: true
@@ -27,5 +27,5 @@ spec:
         - name: peer-tls
           secret:
             secretName: rafthttp-peer-tls
-            # Readable for the group, which fsGroup makes the process's. Octal, as in chmod.
+            # Readable by the fsGroup. The mode is octal.
             defaultMode: 0440

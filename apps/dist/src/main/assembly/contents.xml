@@ -43,7 +43,7 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
-      <!-- For nodes that are written in another language. -->
+      <!-- Lets nodes in other languages generate the message classes. -->
       <source>${project.basedir}/../../rafthttp-core/src/main/proto/raft.proto</source>
       <fileMode>0644</fileMode>
     </file>

@@ -14,7 +14,7 @@
   <artifactId>grpc</artifactId>
 
   <dependencies>
-    <!-- First, so that Maven takes its version of protobuf-java. -->
+    <!-- Declared first so that Maven selects its protobuf-java version. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-protobuf</artifactId>

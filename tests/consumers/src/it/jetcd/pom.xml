@@ -14,7 +14,7 @@
   <artifactId>jetcd</artifactId>
 
   <dependencies>
-    <!-- First, so that Maven takes its version of protobuf-java. -->
+    <!-- Declared first so that Maven selects its protobuf-java version. -->
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>

@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- What the projects without Spring Boot have in common. It sets no version of protobuf or Jetty. -->
+  <!-- Parent for the projects that do not use Spring Boot. Deliberately does not pin protobuf or Jetty. -->
   <groupId>example</groupId>
   <artifactId>parent</artifactId>
   <version>1</version>

@@ -16,7 +16,7 @@
   <version>1</version>
 
   <properties>
-    <!-- As docs/guides/library.md says. -->
+    <!-- As recommended in docs/guides/library.md. -->
     <jetty.version>@jetty.version@</jetty.version>
   </properties>
 
