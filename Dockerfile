@@ -19,7 +19,7 @@ RUN if [ "$ARCHIVE" != packaged ]; then \
 
 FROM ${BASE_IMAGE}
 LABEL org.opencontainers.image.title="rafthttp" \
-      org.opencontainers.image.description="A Raft peer transport over HTTP that speaks etcd's wire" \
+      org.opencontainers.image.description="A Raft peer transport over HTTP, compatible with etcd's wire format" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=unpacked /opt/rafthttp /opt/rafthttp
 COPY deploy/docker/healthcheck /opt/rafthttp/bin/healthcheck

@@ -6,12 +6,12 @@ home=$(CDPATH='' cd -P "$(dirname "$(readlink -f "$0")")/.." && pwd)
 version=$(sed -n 's:.*<version>\(.*\)</version>.*:\1:p' "$home/pom.xml" | head -n 1)
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 
-say() {
+log_message() {
     printf 'rafthttp: %s\n' "$1" >&2
 }
 
 fail() {
-    say "$1"
+    log_message "$1"
     exit 1
 }
 
@@ -27,26 +27,26 @@ build() {
     built=$home/$module/target/$2
     shift 2
     is_stale "$built" || return 0
-    mkdir -p "$home/target" || fail "cannot build in $home: it is not writable"
+    mkdir -p "$home/target" || fail "cannot build in $home: directory is not writable"
     # Serialize concurrent builds if flock is available.
     exec 9>"$home/target/build.lock"
     if command -v flock >/dev/null; then
-        flock -n 9 || { say "waiting for another build…" && flock 9; }
+        flock -n 9 || { log_message "waiting for another build…" && flock 9; }
     fi
     if is_stale "$built"; then
-        command -v mvn >/dev/null || fail "there is no mvn on the PATH, and $home has to be built: install Maven 3.8.7 or later"
+        command -v mvn >/dev/null || fail "cannot build $home: mvn not found on the PATH; install Maven 3.8.7 or later"
         "$java" --list-modules 2>/dev/null | grep -q '^jdk\.compiler' ||
-            fail "$java is not the java of a JDK, and $home has to be built: set JAVA_HOME to a JDK 17 or later"
+            fail "cannot build $home: $java is not part of a JDK; set JAVA_HOME to JDK 17 or later"
         if [ -e "$built" ]; then
-            say "the sources have changed, building…"
+            log_message "the sources have changed, building…"
         else
-            say "first use, building (about a minute)…"
+            log_message "first use, building (about a minute)…"
         fi
         log=$home/target/build.log
         touch "$home/target/build.started"
         if ! (cd "$home" && mvn -q -B -Dmaven.test.skip package -pl "$module" -am "$@") >"$log" 2>&1 9>&-; then
             tail -n 30 "$log" >&2
-            fail "the build failed; above is the end of $log"
+            fail "the build failed; see $log"
         fi
         # Backdate the output so that sources edited during the build trigger a rebuild.
         touch -r "$home/target/build.started" "$built"
@@ -64,7 +64,7 @@ run_rig() {
     fi
     jar=rafthttp-$name-$version.jar
     build "tests/$name" "$jar" -Pit
-    # shellcheck disable=SC2086 # options are separated by blanks
+    # shellcheck disable=SC2086 # word splitting is intended
     exec "$java" ${java_options:-} ${JAVA_OPTS:-} ${RAFTHTTP_JAVA_OPTS:-} \
         -cp "$home/tests/$name/target/$jar:$home/tests/$name/target/lib/*" "dev.rafthttp.$name.Main" "$@"
 }

@@ -215,7 +215,7 @@ class DistributionIT {
         Result result = decodeWith(jdk);
 
         assertThat(result.status()).isEqualTo(1);
-        assertThat(result.stderr()).contains(", not 17 or later: set JAVA_HOME to one");
+        assertThat(result.stderr()).contains("; set JAVA_HOME to Java 17 or later");
         assertThat(jdk.resolve("calls")).doesNotExist();
     }
 
