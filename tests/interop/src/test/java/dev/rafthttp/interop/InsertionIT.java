@@ -52,8 +52,8 @@ class InsertionIT {
 
                 for (EtcdMember member : cluster.members()) {
                     await().atMost(Duration.ofMinutes(2))
-                            .untilAsserted(
-                                    () -> assertThat(status(member).stdout()).contains("No problems detected; the leader is"));
+                            .untilAsserted(() -> assertThat(status(member).stdout())
+                                    .contains("No problems detected; the leader is"));
                 }
                 load.awaitMore(200, ClusterScenarios.PATIENCE);
             }
