@@ -64,7 +64,7 @@ class TwoProcessesIT {
 
         assertNamed();
         assertThat(posted(one)).isEqualTo("delivered");
-        // Posts are refused once the other has asked for the streams several times.
+        // Posts are rejected once a stream of the same process has been rejected.
         await().atMost(Duration.ofMinutes(1))
                 .untilAsserted(() -> assertThat(posted(other)).isEqualTo("REFUSED"));
         one.close();

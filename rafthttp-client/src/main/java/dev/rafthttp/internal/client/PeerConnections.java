@@ -134,7 +134,7 @@ final class PeerConnections {
 
     /** Accepts the peer's messages again. In etcd's dialect, that requires dialing. */
     void startReceiving(boolean isRunning) {
-        peer.startReceiving();
+        peer.inbox().startReceiving();
         if (isRunning && peer.dialect() == Dialect.ETCD && !peer.isRemote()) {
             dialers.start();
         }
@@ -142,7 +142,7 @@ final class PeerConnections {
 
     /** Closes the streams and snapshots whose other end is no longer the peer: by its URLs, its name or the files of TLS. */
     void closeUntrusted() {
-        peer.closeUntrusted();
+        peer.trustChecks().runAll();
         dialers.closeMoved();
         snapshots.leaveUnlisted();
     }

@@ -6,7 +6,7 @@ import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
-import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -26,7 +26,8 @@ import org.eclipse.jetty.util.thread.Scheduler;
  */
 final class PeerHttpClient {
     /** Two streams, ample room for posts, snapshots, and a probe. */
-    private static final int MAX_CONNECTIONS_PER_PEER = 2 + 64 + Peer.MAX_SNAPSHOTS * UploadRequest.MAX_PARTS + 1;
+    private static final int MAX_CONNECTIONS_PER_PEER =
+            2 + 64 + SnapshotDelivery.MAX_PER_GROUP * UploadRequest.MAX_PARTS + 1;
 
     /**
      * The largest buffer that Jetty's pool keeps, for the streams of etcd's dialect. An idle stream holds no buffer.

@@ -140,7 +140,10 @@ final class Prober {
                                     ? timeIn(getContentAsString(StandardCharsets.UTF_8))
                                     : Optional.empty();
                             if (theirs.isPresent()) {
-                                peer.provedBy(result.getResponse().getHeaders().get(Protocol.INSTANCE_DIGEST));
+                                peer.duplicates()
+                                        .probed(result.getResponse()
+                                                .getHeaders()
+                                                .get(Protocol.INSTANCE_DIGEST));
                             }
                             probed(url, roundTrip, theirs);
                         } finally {

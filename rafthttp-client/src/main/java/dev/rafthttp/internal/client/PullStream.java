@@ -148,8 +148,8 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             return;
         }
         try {
-            StreamReceiver receiver =
-                    peer.accept(type, this, environment.config().timers().readTimeout());
+            StreamReceiver receiver = peer.inbound(type)
+                    .accept(this, environment.config().timers().readTimeout());
             accepted = receiver;
             Throwable closed = closeCause.get();
             if (closed != null) {

@@ -64,7 +64,8 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
     Request preparePost(Request request, Peer peer) {
         return prepare(request, peer)
                 .method(HttpMethod.POST)
-                .headers(fields -> fields.put(Protocol.INCARNATION, peer.incarnation()));
+                .headers(fields ->
+                        fields.put(Protocol.INCARNATION, peer.incarnation().get()));
     }
 
     /** Prepares a numbered request, whose outcome updates the peer's known incarnation. */
@@ -72,13 +73,13 @@ final class RequestHeaders implements Consumer<HttpFields.Mutable> {
         return request.tag(peer.id())
                 .headers(this::addNumbered)
                 .onResponseHeaders(response -> learnIncarnation(cluster(), peer, response))
-                .onResponseFailure((response, failure) -> peer.requestFailed(failure));
+                .onResponseFailure((response, failure) -> peer.incarnation().requestFailed(failure));
     }
 
     /** Records the peer's incarnation from a response to a numbered request, unless a proxy has responded. */
     static void learnIncarnation(ClusterId cluster, Peer peer, Response response) {
         if (Refusal.isFromMember(cluster, response.getHeaders()::get)) {
-            peer.setIncarnation(response.getHeaders().get(Protocol.INCARNATION));
+            peer.incarnation().set(response.getHeaders().get(Protocol.INCARNATION));
         }
     }
 

@@ -551,7 +551,7 @@ class SnapshotSenderIT {
         TestSnapshotData ninth = TestSnapshotData.endless();
 
         assertThat(failureOf(send(snapshot(1), ninth, -1)))
-                .hasMessage("8 snapshots are already being sent to peer b2, which is the limit");
+                .hasMessage("cannot send snapshot to peer b2: limit of 8 concurrent snapshots reached");
 
         assertThat(ninth.isClosed()).isTrue();
         await().until(() -> reports.snapshots().equals(List.of(SnapshotStatus.FAILURE)));
@@ -599,7 +599,8 @@ class SnapshotSenderIT {
                 .hasMessage("no snapshot is sent to peer b2 before the transport is started, or after it is closed");
         await().until(() -> reports.snapshots().size() == 1);
         manager.close();
-        assertThat(failureOf(send(snapshot(1), late, -1))).hasMessage("peer b2 has been removed or closed");
+        assertThat(failureOf(send(snapshot(1), late, -1)))
+                .hasMessageEndingWith("peer b2: it has been removed or closed");
 
         assertThat(early.isClosed()).isTrue();
         assertThat(late.isClosed()).isTrue();

@@ -70,10 +70,11 @@ public final class AckWriter {
         this.hasGroups = extensions.hasGroups();
         this.clock = clock;
 
-        this.flowingNanos = config.timers().ackInterval().toNanos() - Peer.tickNanos(config);
+        this.flowingNanos = config.timers().ackInterval().toNanos() - Watchdog.periodNanos(config);
         // On a quiet stream the response to the link heartbeat comes first, and this timer only stands in for it.
-        long margin =
-                extensions.isQuiet() ? config.timers().ackIdleInterval().toNanos() / 5 * 2 : -Peer.tickNanos(config);
+        long margin = extensions.isQuiet()
+                ? config.timers().ackIdleInterval().toNanos() / 5 * 2
+                : -Watchdog.periodNanos(config);
         this.idleNanos = extensions.idleNanos(receiver.type(), config.timers().ackIdleInterval()) + margin;
         this.flowingMessages = extensions.isQuiet() && receiver.type() == StreamType.MESSAGE ? QUIET_MESSAGES : 1;
         this.mailbox = mailbox;

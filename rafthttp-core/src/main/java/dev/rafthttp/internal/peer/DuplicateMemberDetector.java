@@ -1,232 +1,93 @@
 package dev.rafthttp.internal.peer;
 
-import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.util.Clock;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices when two processes claim to be the same peer, and then accepts only one of them.
+ * Chooses between two processes that use the same member ID. A new stream normally replaces the old one, so that a restarted member
+ * connects at once. The exceptions rest on evidence that the other process exists:
  *
- * <p>Normally, a newer stream replaces an older one, so that a member that restarts is accepted at once. But no process
- * replaces the stream of another one that is alive: a process that has ended sends nothing.
+ * <ol>
+ *   <li>The process that responds to probes at the peer's URL is always accepted, and its streams are never replaced by another's.
+ *   <li>While a process sends on its message stream, all others are rejected.
+ *   <li>A process that dials again after its stream was replaced has evidently not restarted. It regains its streams and keeps them.
+ *       This covers etcd's dialect, where nothing else shows that a reader is alive.
+ * </ol>
  *
- * <p>With these rules alone, two processes would compete for ever for each stream that is lost or silent for a moment.
- * The sign of two processes is that they ask for open streams again and again, because the operating system closes the
- * streams of a process that has ended. Then the peer is duplicated. The process that had the streams first gets all of
- * them. Any other process is refused while the first has a stream, and until it has not asked for one for some time. When
- * no process has been refused for a longer time, the normal rule applies again.
- *
- * <p>A process is identified by the instance that its transport names. A process that names none, such as etcd, is
- * identified by its host and by the URLs that it announces, but not by the port, which differs for each connection. Two
- * such processes with the same host and the same URLs cannot be distinguished. Each of them may then keep some of the
- * streams.
- *
- * <p>A peer without an instance also seems duplicated if something between the members closes only the peer's end of a
- * stream, again and again. The peer is accepted when its older stream has been silent for too long and is closed.
- *
- * <p>All of that is a guess. If a probe has shown which process is at the peer's own URL, that process is never refused, and
- * no other one replaces its streams.
- *
- * <p>Any thread. Guarded by its own lock, which is taken when a peer asks for a stream, or posts while it is duplicated.
+ * <p>Thread-safe.
  */
-final class DuplicateMemberDetector {
-    /** A member that is cut off and comes back twice asks for fewer open streams than this, on both lanes together. */
-    static final int MAX_WANTED = 5;
+public final class DuplicateMemberDetector {
+    private final Predicate<StreamType> isOpen;
+    private final BooleanSupplier isMessageStreamAlive;
 
-    static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** The process that was last accepted on each lane. */
+    private final Map<StreamType, StreamOrigin> accepted = new EnumMap<>(StreamType.class);
 
-    /** A process that has lost its streams dials again within a second or two. */
-    static final long GONE_NANOS = TimeUnit.SECONDS.toNanos(3);
-
-    private final Clock clock;
-    private final BiPredicate<StreamType, Direction> isOpen;
-    private final BiPredicate<StreamType, Direction> isAlive;
-
-    /** The last process that was given each place. It holds the place while the stream is open. */
-    private final Map<Slot, StreamOrigin> holders = new HashMap<>();
-
-    private int wanted;
-    private long windowStartNanos;
-    private volatile boolean duplicated;
-
-    /** When a process was refused last, or lost its streams. */
-    private long lastRefusalNanos;
-
-    /** The process that had the streams first; null if no other process ever asked for them. */
-    private @Nullable StreamOrigin first;
-
-    /** When that process asked for a stream last, or lost its first one. */
-    private long firstSeenNanos;
-
-    /** The digest of the instance at the peer's URL, from the last probe that got a response; null if that named none. */
-    private volatile @Nullable String provedDigest;
-
-    /** A place for one stream of the peer. */
-    record Slot(StreamType type, Direction direction) {}
+    private @Nullable String probedDigest;
+    private @Nullable StreamOrigin lastReplaced;
+    private @Nullable StreamOrigin lastReturned;
+    private @Nullable StreamOrigin lastRejected;
 
     /**
-     * The decision about a requested stream.
-     *
-     * @param rival the process that has the peer's streams, so that this stream is refused; empty if it may be opened
-     * @param losers streams of the other process, which are to be closed
+     * @param isOpen whether the stream that the peer dialed on a lane is open
+     * @param isMessageStreamAlive whether the message stream that the peer dialed has delivered anything recently
      */
-    record Decision(Optional<StreamOrigin> rival, List<Slot> losers) {}
-
-    /**
-     * @param isOpen whether a stream is open now
-     * @param isAlive whether an open stream has brought something lately
-     */
-    DuplicateMemberDetector(
-            Clock clock, BiPredicate<StreamType, Direction> isOpen, BiPredicate<StreamType, Direction> isAlive) {
-        this.clock = clock;
+    DuplicateMemberDetector(Predicate<StreamType> isOpen, BooleanSupplier isMessageStreamAlive) {
         this.isOpen = isOpen;
-        this.isAlive = isAlive;
-        this.windowStartNanos = clock.nanoTime();
+        this.isMessageStreamAlive = isMessageStreamAlive;
     }
 
-    /** Decides about a requested stream, which would replace the one that is open. */
-    synchronized Decision decide(StreamType type, Direction direction, StreamOrigin origin) {
-        long now = clock.nanoTime();
-        if (now - lastRefusalNanos > WINDOW_NANOS) {
-            duplicated = false;
-        }
-        Slot slot = new Slot(type, direction);
-        StreamOrigin present = holderOf(slot);
-        if (isProved(origin)) {
-            first = origin;
-            firstSeenNanos = now;
-            List<Slot> others = takeFromOthersThan(origin);
-            holders.put(slot, origin);
-            return new Decision(Optional.empty(), others);
-        }
-        List<Slot> losers = List.of();
-        StreamOrigin rival = null;
-        if (present != null && !present.isSameProcessAs(origin) && !duplicated) {
-            losers = want(present, now);
-            rival = isProved(present) || (present.isOtherThan(origin) && isAlive(present)) ? present : null;
-        }
-        if (duplicated) {
-            rival = rivalOf(origin, holderOf(slot), now);
-        }
-        if (rival != null) {
-            lastRefusalNanos = now;
-            return new Decision(Optional.of(rival), losers);
-        }
-        holders.put(slot, origin);
-        if (duplicated) {
-            first = origin;
-        }
-        if (first != null && first.maySameProcessAs(origin)) {
-            firstSeenNanos = now;
-        }
-        return new Decision(Optional.empty(), losers);
+    /** Records the {@code X-Rafthttp-Instance-Digest} of a probe response; null if it had none. */
+    public synchronized void probed(@Nullable String instanceDigest) {
+        probedDigest = instanceDigest;
     }
 
-    /** A probe of the peer's URL got a response, with this digest of an instance or without one. */
-    void provedBy(@Nullable String digest) {
-        provedDigest = digest;
-    }
-
-    /** Any of its streams shows that, because an idle msgapp stream is silent for seconds. */
-    private boolean isAlive(StreamOrigin process) {
-        return holders.entrySet().stream()
-                .anyMatch(each -> each.getValue().maySameProcessAs(process)
-                        && isAlive.test(each.getKey().type, each.getKey().direction));
-    }
-
-    private boolean isProved(StreamOrigin origin) {
-        String digest = provedDigest;
-        return digest != null && digest.equals(StreamOrigin.digestOf(origin.instance()));
-    }
-
-    /** Whether a process that names no instance, such as etcd, has asked for the stream that is open. */
-    synchronized boolean isHeldWithoutInstance(StreamType type, Direction direction) {
-        StreamOrigin holder = holderOf(new Slot(type, direction));
-        return holder != null && holder.instance().isEmpty();
-    }
-
-    /**
-     * The process that has a stream; null if that is not open. A stream is opened some time after the decision, and in the
-     * meantime the same process asks for the next one.
-     */
-    private @Nullable StreamOrigin holderOf(Slot slot) {
-        return isOpen.test(slot.type, slot.direction) ? holders.get(slot) : null;
-    }
-
-    /**
-     * Counts an open stream for which another process asks. If that makes the peer duplicated, returns the streams that
-     * the first process does not have.
-     */
-    private List<Slot> want(StreamOrigin present, long now) {
-        if (now - windowStartNanos > WINDOW_NANOS) {
-            windowStartNanos = now;
-            wanted = 0;
-        }
-        StreamOrigin winner = first;
-        if (winner == null || now - firstSeenNanos > WINDOW_NANOS || (isProved(present) && !isProved(winner))) {
-            winner = present;
-            first = winner;
-            firstSeenNanos = now;
-        }
-        duplicated = ++wanted > MAX_WANTED;
-        if (!duplicated) {
-            return List.of();
-        }
-        lastRefusalNanos = now;
-        return takeFromOthersThan(winner);
-    }
-
-    private List<Slot> takeFromOthersThan(StreamOrigin winner) {
-        List<Slot> losers = new ArrayList<>();
-        for (Slot slot : holders.keySet()) {
-            StreamOrigin holder = holderOf(slot);
-            if (holder != null && !holder.maySameProcessAs(winner) && !isProved(holder)) {
-                losers.add(slot);
+    /** Returns the process in whose favor a stream request must be rejected. If there is none, the lane is assigned to the caller. */
+    public synchronized Optional<StreamOrigin> claimStream(StreamType type, StreamOrigin origin) {
+        StreamOrigin holder = otherHolder(type, origin);
+        if (!isProbed(origin)) {
+            StreamOrigin winner = holder != null && (isProbed(holder) || holder.isSameProcessAs(lastReturned))
+                    ? holder
+                    : isMessageStreamAlive.getAsBoolean() ? otherHolder(StreamType.MESSAGE, origin) : null;
+            if (winner != null) {
+                lastRejected = origin;
+                return Optional.of(winner);
             }
         }
-        losers.forEach(holders::remove);
-        return losers;
-    }
-
-    /**
-     * Decides about a post.
-     *
-     * @return the process that has the peer's streams, so that the post is refused; empty if the post may be taken
-     */
-    Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
-        return duplicated && !isProved(origin) ? openRivalOf(origin) : Optional.empty();
-    }
-
-    private synchronized Optional<StreamOrigin> openRivalOf(StreamOrigin origin) {
-        long now = clock.nanoTime();
-        if (!duplicated || now - lastRefusalNanos > WINDOW_NANOS) {
-            return Optional.empty();
-        }
-        return Optional.ofNullable(rivalOf(origin, null, now));
-    }
-
-    private @Nullable StreamOrigin rivalOf(StreamOrigin origin, @Nullable StreamOrigin present, long now) {
-        if (present != null && !present.isSameProcessAs(origin)) {
-            return present;
-        }
-        StreamOrigin before = first;
-        if (before != null && !before.maySameProcessAs(origin) && now - firstSeenNanos < GONE_NANOS) {
-            return before;
-        }
-        for (Slot slot : holders.keySet()) {
-            StreamOrigin holder = holderOf(slot);
-            if (holder != null && !holder.maySameProcessAs(origin)) {
-                return holder;
+        if (holder != null) {
+            if (origin.isSameProcessAs(lastReplaced)) {
+                lastReturned = origin;
             }
+            lastReplaced = holder;
         }
-        return null;
+        accepted.put(type, origin);
+        return Optional.empty();
+    }
+
+    /** Returns the process in whose favor a post must be rejected. This only affects a sender whose stream was rejected. */
+    public synchronized Optional<StreamOrigin> checkPost(StreamOrigin origin) {
+        return origin.isSameProcessAs(lastRejected) && !isProbed(origin)
+                ? Optional.ofNullable(otherHolder(StreamType.MESSAGE, origin))
+                : Optional.empty();
+    }
+
+    /** Returns whether a lane's stream is open and was dialed by a process without an instance ID, such as etcd. */
+    synchronized boolean isDialedByEtcd(StreamType type) {
+        StreamOrigin holder = accepted.get(type);
+        return holder != null && isOpen.test(type) && holder.instance().isEmpty();
+    }
+
+    private @Nullable StreamOrigin otherHolder(StreamType type, StreamOrigin origin) {
+        StreamOrigin holder = accepted.get(type);
+        return holder != null && isOpen.test(type) && !holder.isSameProcessAs(origin) ? holder : null;
+    }
+
+    private boolean isProbed(StreamOrigin origin) {
+        return probedDigest != null && probedDigest.equals(StreamOrigin.digestOf(origin.instance()));
     }
 }

@@ -2,24 +2,37 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.GroupFrames;
+import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.util.Mailbox;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams that a peer writes on one lane, of which at most one is open. Called in the peer's mailbox, except where a method
- * says otherwise.
+ * Accepts the streams that a peer writes on one lane, and keeps at most one open. Public methods are thread-safe. The others are
+ * called in the peer's mailbox, except where noted.
  */
-final class InboundLane {
+public final class InboundLane {
+    /** A stream that has missed this many link heartbeats may belong to a dead process. */
+    private static final int MAX_MISSED_HEARTBEATS = 2;
 
     private final StreamType type;
+    private final PeerEnvironment environment;
+    private final Mailbox mailbox;
+    private final Inbox inbox;
     private final PeerStats stats;
-    private final Supplier<CompletionStage<Void>> readable;
+    private final MemoryBudget budget;
+
+    /** Batched streams by ID. Closed ones are removed when the next one is accepted. */
+    private final Map<String, BatchReceiver> batches = new ConcurrentHashMap<>();
+
     private final DeliveryPermit permit = new DeliveryPermit();
 
     /** The groups whose drops the peer has yet to be told of. It outlives a stream. Guarded by its own lock. */
@@ -31,11 +44,85 @@ final class InboundLane {
     private DialNumber lastDial = DialNumber.NONE;
     private @Nullable Throwable closeCause;
 
-    /** @param readable asked once per stream, for a stage that is completed when the stream may be read */
-    InboundLane(StreamType type, PeerStats stats, Supplier<CompletionStage<Void>> readable) {
+    InboundLane(
+            StreamType type,
+            PeerEnvironment environment,
+            Mailbox mailbox,
+            Inbox inbox,
+            PeerStats stats,
+            MemoryBudget budget) {
         this.type = type;
+        this.environment = environment;
+        this.mailbox = mailbox;
+        this.inbox = inbox;
         this.stats = stats;
-        this.readable = readable;
+        this.budget = budget;
+    }
+
+    /** Accepts a stream that has neither a dial number nor extensions. */
+    public StreamReceiver accept(InboundStream stream, Duration timeout) {
+        return accept(stream, timeout, DialNumber.NONE, Extensions.NONE);
+    }
+
+    /**
+     * Accepts a stream in place of the current one. If a later dial has overtaken it, the new stream is closed instead.
+     *
+     * @param timeout the silence after which the stream is closed
+     * @throws PeerUnreachableException if the peer has been removed
+     */
+    public StreamReceiver accept(InboundStream stream, Duration timeout, DialNumber dial, Extensions extensions) {
+        if (inbox.isClosed()) {
+            throw new PeerUnreachableException("peer " + stats.peer() + " has been removed");
+        }
+        StreamReceiver receiver = new StreamReceiver(
+                inbox,
+                stats,
+                this,
+                mailbox,
+                StreamCodecs.decoder(environment.config(), stats, type, extensions, budget),
+                extensions,
+                stream,
+                environment.scheduler(),
+                timeout.toNanos());
+        mailbox.execute(() -> {
+            accepted(receiver, dial);
+            closeIfNotReceiving();
+        });
+        return receiver;
+    }
+
+    /** Accepts a batched stream, whose later posts refer to it by {@code id}. */
+    public BatchReceiver acceptBatches(String id, DialNumber dial, Extensions extensions) {
+        Duration timeout = environment.config().timers().streamTimeout();
+        BatchReceiver receiver =
+                new BatchReceiver(environment, extensions, stream -> accept(stream, timeout, dial, extensions));
+        batches.values().removeIf(BatchReceiver::isClosed);
+        batches.put(id, receiver);
+        return receiver;
+    }
+
+    public Optional<BatchReceiver> batches(String id) {
+        return Optional.ofNullable(batches.get(id));
+    }
+
+    public boolean isOpen() {
+        return open() != null;
+    }
+
+    /** Returns whether the open stream has delivered anything recently. Any thread. */
+    boolean isAlive() {
+        long interval = environment.config().timers().linkHeartbeatInterval().toNanos();
+        StreamReceiver receiver = open();
+        return receiver != null
+                && receiver.isAlive(environment.scheduler().nanoTime(), MAX_MISSED_HEARTBEATS * interval);
+    }
+
+    /** Closes the open stream if no Raft node is attached. Any thread. */
+    void closeIfNotReceiving() {
+        StreamReceiver receiver = open();
+        if (receiver != null && !inbox.isReceiving()) {
+            receiver.close(new PeerUnreachableException("the local Raft node has detached"));
+        }
     }
 
     /** Any thread. */
@@ -77,7 +164,7 @@ final class InboundLane {
     }
 
     /** Takes a new stream, and closes the one before it; or closes the new one, if its sender has given it up for a later one. */
-    void accepted(StreamReceiver receiver, DialNumber dial) {
+    private void accepted(StreamReceiver receiver, DialNumber dial) {
         if (dial.isSupersededBy(lastDial)) {
             receiver.close(new PeerUnreachableException("a later dial of the same process has arrived before it"));
             return;
@@ -104,7 +191,7 @@ final class InboundLane {
         }
         stats.begun(type);
         try {
-            readable.get().thenRun(receiver::allowReading);
+            environment.coupler().whenReadable(stats.peer(), type).thenRun(receiver::allowReading);
         } catch (RuntimeException | Error e) {
             receiver.close(e);
             throw e;

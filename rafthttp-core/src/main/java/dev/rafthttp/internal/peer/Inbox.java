@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,13 +33,14 @@ import org.jspecify.annotations.Nullable;
  * bounded backlog instead, so that the stream is read on. One is the messages of groups. The other is proposals, as in
  * etcd's {@code propc}: Raft takes none while there is no leader, and the votes that elect one must not wait for them.
  */
-final class Inbox {
+public final class Inbox {
     private final RaftCallback callback;
     private final MemberId peer;
     private final PeerStats stats;
     private final MessageRules rules;
     private final GroupDispatcher dispatcher;
     private final Consumer<Envelope> backlogFull;
+    private final AtomicInteger epoch = new AtomicInteger();
     private volatile boolean paused;
     private volatile boolean closed;
     private volatile boolean receiving = true;
@@ -188,7 +190,7 @@ final class Inbox {
      * @return as {@link RaftCallback#process}
      * @throws Exception if Raft threw it, or if the peer is paused
      */
-    CompletionStage<Void> takePost(Message m) throws Exception {
+    public CompletionStage<Void> takePost(Message m) throws Exception {
         acceptPost(m);
         try {
             CompletionStage<Void> taken = callRaft(new Envelope(peer, Envelope.NO_GROUP, m));
@@ -213,27 +215,33 @@ final class Inbox {
         }
     }
 
-    /**
-     * The rule that a posted message breaks, which is then counted as dropped; empty if it breaks none.
-     *
-     * @param hasData whether it comes with the data of a snapshot
-     */
-    Optional<DropReason> checkPost(long group, Message m, boolean hasData) {
+    /** Returns why a posted message is invalid, and counts it as dropped; empty if it is valid. */
+    public Optional<DropReason> checkPost(Message m) {
+        Envelope envelope = new Envelope(peer, Envelope.NO_GROUP, m);
+        return countDrop(envelope, check(Lane.PIPELINE, envelope));
+    }
+
+    /** Like {@link #checkPost}, for a message that arrives with snapshot data. */
+    public Optional<DropReason> checkSnapshot(long group, Message m) {
         Envelope envelope = new Envelope(peer, group, m);
-        Optional<DropReason> broken = Optional.ofNullable(
-                hasData && group == Envelope.NO_GROUP
-                        ? rules.checkReceivedSnapshot(m, peer)
-                        : check(Lane.PIPELINE, envelope));
-        broken.ifPresent(reason -> dropped(Lane.PIPELINE, envelope, reason));
-        return broken;
+        return countDrop(
+                envelope,
+                group == Envelope.NO_GROUP ? rules.checkReceivedSnapshot(m, peer) : check(Lane.PIPELINE, envelope));
+    }
+
+    private Optional<DropReason> countDrop(Envelope posted, @Nullable DropReason reason) {
+        if (reason != null) {
+            dropped(Lane.PIPELINE, posted, reason);
+        }
+        return Optional.ofNullable(reason);
     }
 
     /**
-     * Counts a message that came as a post. The caller then gives it to Raft.
+     * Counts a posted message, with or without snapshot data, that the caller delivers itself.
      *
      * @throws PeerUnreachableException if the peer is paused
      */
-    void acceptPost(Message m) {
+    public void acceptPost(Message m) {
         if (paused) {
             stats.droppedReceived(Lane.PIPELINE, Envelope.NO_GROUP, m, DropReason.PAUSED);
             throw new PeerUnreachableException("peer " + peer + " is paused");
@@ -246,16 +254,26 @@ final class Inbox {
         this.paused = paused;
     }
 
-    boolean isReceiving() {
+    public boolean isReceiving() {
         return receiving;
     }
 
-    void startReceiving() {
+    /** Returns a number that changes whenever receiving stops. A snapshot must be delivered in the epoch in which it began. */
+    public int epoch() {
+        return epoch.get();
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    public void startReceiving() {
         receiving = true;
     }
 
     /** Drops the backlog, and all messages from streams until {@link #startReceiving}. */
     void stopReceiving() {
+        epoch.incrementAndGet();
         receiving = false;
         dispatcher.discard(DropReason.NO_NODE);
     }

@@ -12,87 +12,52 @@ import dev.rafthttp.PeerStatus.MessageLimits;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.AbstractFrameDecoder;
-import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameEncoder;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.GroupDecoder;
 import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.codec.MemoryBudget;
-import dev.rafthttp.internal.codec.MessageDecoder;
-import dev.rafthttp.internal.codec.MessageEncoder;
-import dev.rafthttp.internal.codec.MsgAppV2Decoder;
-import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.internal.config.TransportConfig;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
-import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Mailbox;
-import dev.rafthttp.internal.util.Scheduler.Cancellable;
-import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.spi.Compression;
-import java.net.ConnectException;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link to one other member: chooses the lane for each message to it, and connects the parts that receive from it; etcd's
- * {@code peer} and, without streams, {@code remote}. It does no I/O and has no thread: it takes bytes and events, and gives bytes to
- * the sinks that are attached. So the same code runs on Jetty and in the simulation.
+ * Routes each message for one member to a lane; etcd's {@code peer} and, without streams, {@code remote}. It also creates and closes
+ * the other parts of the link, which callers use directly. None of them does I/O or has a thread, so the same code runs on Jetty and
+ * in the simulation.
  *
- * <h2>Who owns what</h2>
- *
- * Any thread may call any method. Attach, close, timer, acknowledgement and the end of a write or post become events, which a
- * {@link Mailbox} handles one at a time.
+ * <p>Thread-safe. Attach, close, timer, acknowledgement and write completion are events, which a {@link Mailbox} runs one at a time:
  *
  * <ul>
- *   <li>{@link #mailbox} owns the link: the dialers, the timer, the streams from the peer, their acknowledgements, and the message
- *       lane.
- *   <li>{@link #bulk} owns the msgapp lane and the pipeline. They copy megabytes, for which no heartbeat may wait.
+ *   <li>{@link #mailbox} owns the dialers, the watchdog, the inbound lanes and the outbound message lane.
+ *   <li>A second mailbox owns the outbound msgapp lane and the pipeline. They copy megabytes, which must not delay a heartbeat.
  *   <li>The thread that reads a connection owns its decoder ({@link StreamReceiver}).
- *   <li>Shared are only the queues and the counters in {@link PeerStats}.
+ *   <li>Only the queues and the counters in {@link PeerStats} are shared.
  * </ul>
  */
 public final class Peer {
-    /**
-     * The largest MsgApp that may use the message lane while the msgapp lane is detached. A larger one goes by the
-     * pipeline, on a connection of its own, so that no heartbeat waits until it is written.
-     */
-    private static final int FALLBACK_BYTES = 64 << 10;
+    /** The largest MsgApp that falls back to the message lane. Larger ones use the pipeline, where they cannot delay heartbeats. */
+    private static final int MAX_FALLBACK_BYTES = 64 << 10;
 
-    /**
-     * How many snapshots may be sent to the peer with their data at the same time. Raft sends one and waits for
-     * it. But Raft, or another leader behind a relay, may send the next one while one that has stalled has not ended
-     * yet.
-     */
-    public static final int MAX_SNAPSHOTS = 8;
-
-    /** The same for the snapshots of all groups together, of which most wait for their turn. Each may keep a file open. */
-    public static final int MAX_SNAPSHOTS_OF_GROUPS = 4096;
-
-    private static final int TICKS_PER_INTERVAL = 5;
-
-    /** After this many late ticks in a row, silent streams are closed all the same, or a slow machine would keep them for ever. */
-    private static final int MAX_LATE_TICKS = 10;
-
-    /** A stream that has been silent for so many link heartbeats may belong to a process that has ended. */
-    private static final int ALIVE_HEARTBEATS = 2;
+    private enum State {
+        RUNNING,
+        PAUSED,
+        CLOSED
+    }
 
     private final PeerEnvironment environment;
     private final MemberId id;
@@ -100,50 +65,29 @@ public final class Peer {
     private final boolean remote;
     private final UrlPicker urls;
     private final PeerStats stats;
+    private final Mailbox mailbox;
+
     private final StreamWriter msgApp;
     private final StreamWriter message;
     private final Pipeline pipeline;
+
     private final Inbox inbox;
-    private final Map<StreamType, InboundLane> inbound = new EnumMap<>(StreamType.class);
-    private final DuplicateMemberDetector duplicates;
-    private final Set<Runnable> trustChecks = ConcurrentHashMap.newKeySet();
-    private final MemoryBudget received;
+    private final InboundLane inboundMsgApp;
+    private final InboundLane inboundMessage;
     private final StreamLimits ownLimits;
-    private final Mailbox mailbox;
-    private final Mailbox bulk;
 
-    /** The streams of batches that the peer has opened, by type and ID. Closed ones stay until it opens the next. */
-    private final Map<String, BatchReceiver> batches = new ConcurrentHashMap<>();
+    private final Watchdog watchdog;
+    private final DuplicateMemberDetector duplicates;
+    private final Incarnation incarnation;
+    private final TrustChecks trustChecks = new TrustChecks();
 
-    /** Whether heartbeats of groups wait for a flush that has been scheduled. */
-    private final AtomicBoolean isCoalescing = new AtomicBoolean();
-
-    private final AtomicInteger receiveEpoch = new AtomicInteger();
-
+    private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
+    private final AtomicBoolean isHeartbeatFlushScheduled = new AtomicBoolean();
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
-    private volatile @Nullable String incarnation;
-    private volatile boolean paused;
-    private volatile boolean closed;
-
-    private enum Suspicion {
-        NONE,
-        REPORTED,
-        INACTIVE
-    }
-
-    // These belong to the mailbox.
-    private Cancellable ticks = Cancellable.NONE;
-    private Suspicion suspicion = Suspicion.NONE;
-
-    // These belong to the timer.
-    private long lastTickNanos;
-    private int lateTicks;
 
     /**
-     * @param urls the peer's URLs
-     * @param dialect decides which member dials the streams
-     * @param remote whether the member is a remote, which is neither probed nor dialed at first
-     * @throws IllegalArgumentException if there is no URL, or if one is not of the form {@code http://host:port}
+     * @param remote whether the member is a remote, which is initially neither probed nor dialed
+     * @throws IllegalArgumentException if there is no URL, or one is not of the form {@code http://host:port}
      */
     public Peer(
             PeerEnvironment environment, MemberId id, List<URI> urls, Dialect dialect, boolean remote, Poster poster) {
@@ -153,8 +97,6 @@ public final class Peer {
         this.dialect = dialect;
         this.remote = remote;
         this.urls = new UrlPicker(urls);
-        this.received = environment.received().shareOf(Optional.of(id));
-        this.ownLimits = StreamLimits.of(config, received);
         this.stats = new PeerStats(
                 config,
                 id,
@@ -165,118 +107,37 @@ public final class Peer {
                 environment.scheduler(),
                 environment.outageLevel());
         this.mailbox = new Mailbox(environment.writeScheduler()::executeUrgent);
-        this.bulk = new Mailbox(environment.writeScheduler()::executeBulk);
-        this.inbox = new Inbox(id, environment, stats, this::backlogFull);
+
+        Mailbox bulk = new Mailbox(environment.writeScheduler()::executeBulk);
         boolean dials = !remote && dialect == Dialect.PUSH;
         this.msgApp = new StreamWriter(StreamType.MSGAPP, dials, environment, bulk, stats);
         this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, stats);
         this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, stats);
-        this.duplicates = new DuplicateMemberDetector(environment.scheduler(), this::hasStream, this::isAlive);
-        for (StreamType type : StreamType.values()) {
-            inbound.put(
-                    type,
-                    new InboundLane(type, stats, () -> environment.coupler().whenReadable(id, type)));
-        }
+
+        MemoryBudget received = environment.received().shareOf(Optional.of(id));
+        this.ownLimits = StreamLimits.of(config, received);
+        this.inbox = new Inbox(id, environment, stats, this::backlogFull);
+        this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, stats, received);
+        this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, stats, received);
+
+        this.watchdog = new Watchdog(environment, this);
+        this.duplicates = new DuplicateMemberDetector(
+                this::hasStreamDialedByPeer, () -> dialect == Dialect.PUSH && inboundMessage.isAlive());
+        this.incarnation = new Incarnation(dialect);
     }
 
-    Mailbox mailbox() {
-        return mailbox;
-    }
+    // Routing.
 
-    private InboundLane inbound(StreamType type) {
-        return Objects.requireNonNull(inbound.get(type));
-    }
-
-    /** The period of a peer's one timer. It decides how late a link heartbeat, an acknowledgement or the end of a silent stream is. */
-    static long tickNanos(TransportConfig config) {
-        long shortest = Math.min(
-                config.timers().linkHeartbeatInterval().toNanos(),
-                config.timers().readTimeout().toNanos());
-        return Math.min(
-                shortest / TICKS_PER_INTERVAL, config.timers().ackInterval().toNanos());
-    }
-
-    /** Begins to keep the peer's streams alive, and to close silent ones. To be called once. */
-    public void start() {
-        stats.started(this::status);
-        mailbox.execute(() -> {
-            if (!closed) {
-                long period = tickNanos(environment.config());
-                lastTickNanos = environment.scheduler().nanoTime();
-                ticks = environment.scheduler().repeat(() -> tick(period), period, period);
-            }
-        });
-    }
-
-    /**
-     * A tick is late if this process did not run: it was suspended, collected garbage, or waited for a processor. A stream that was
-     * silent for that long may be alive, with its bytes in the socket. So a late tick closes none, and the next one decides.
-     */
-    private void tick(long period) {
-        long now = environment.scheduler().nanoTime();
-        lateTicks = now - lastTickNanos > 2 * period ? lateTicks + 1 : 0;
-        lastTickNanos = now;
-        boolean mayCut = lateTicks == 0 || lateTicks > MAX_LATE_TICKS;
-        long inboundSilence = Math.min(
-                inbound(StreamType.MSGAPP).silenceNanos(now),
-                inbound(StreamType.MESSAGE).silenceNanos(now));
-        boolean isHeard =
-                inboundSilence < environment.config().timers().readTimeout().toNanos();
-        message.tick(now, mayCut, isHeard);
-        mailbox.execute(() -> {
-            watch(dialect == Dialect.PUSH ? outboundSilence(now) : inboundSilence, mayCut);
-            inbound.values().forEach(lane -> lane.tick(now, mayCut));
-            stats.evaluate();
-        });
-        msgApp.tick(now, mayCut, isHeard);
-    }
-
-    private long outboundSilence(long now) {
-        long ofMessages = message.silenceNanos(now);
-        return ofMessages == Long.MAX_VALUE
-                ? msgApp.unusualSilenceNanos(now)
-                : Math.min(ofMessages, msgApp.silenceNanos(now));
-    }
-
-    /** Reports a peer that is silent on all streams that should bring something, long before they are closed. */
-    private void watch(long silenceNanos, boolean mayReport) {
-        if (silenceNanos == Long.MAX_VALUE) {
-            // The loss of its streams has been reported.
-            return;
-        }
-        long report = stats.detector().reportNanos(dialect);
-        if (silenceNanos < report) {
-            if (suspicion != Suspicion.NONE) {
-                stats.responsive();
-            }
-            suspicion = Suspicion.NONE;
-            return;
-        }
-        if (mayReport && suspicion == Suspicion.NONE) {
-            suspicion = Suspicion.REPORTED;
-            stats.silent();
-        }
-        // In etcd's dialect one late link heartbeat is enough for a report. The status waits for the second.
-        long inactive = dialect == Dialect.PUSH
-                ? report
-                : Math.min(
-                        2 * report, environment.config().timers().readTimeout().toNanos() / 10 * 9);
-        if (mayReport && suspicion == Suspicion.REPORTED && silenceNanos >= inactive) {
-            suspicion = Suspicion.INACTIVE;
-            stats.unresponsive(silenceNanos);
-        }
-    }
-
-    /** Sends a message on the right lane. Neither blocks nor throws. See {@code RaftTransport.send}. */
+    /** Queues a message and flushes its lane. Never blocks or throws. */
     public void send(Envelope envelope) {
         enqueue(envelope);
         flush(envelope);
     }
 
     /**
-     * As {@link #send}, but a message for a stream waits for the next {@link #flush}.
+     * Queues a message. On a stream, it waits for the next {@link #flush}.
      *
-     * @return whether it was queued. If false, it has been dropped, counted and reported
+     * @return false if the message was dropped, which has been counted and reported
      */
     public boolean enqueue(Envelope envelope) {
         int bytes = DecodedSize.weight(envelope.message());
@@ -293,10 +154,7 @@ public final class Peer {
         return rejected == null;
     }
 
-    /**
-     * Lets a thread write the lane of a message that has been queued, perhaps this thread. The heartbeat of a group may
-     * wait for others, for the configured time.
-     */
+    /** Starts writing the lane of a queued message, possibly on this thread. Group heartbeats may be delayed to coalesce them. */
     public void flush(Envelope envelope) {
         MessageType type = envelope.message().getType();
         Duration delay = environment.config().heartbeatCoalescing();
@@ -304,121 +162,114 @@ public final class Peer {
             if (type == MessageType.MsgApp) {
                 msgApp.flush();
             }
-            // It also takes MsgApp while the msgapp lane is detached.
+            // A MsgApp may have fallen back to this lane.
             message.flush();
         } else if (delay.isZero() || !GroupFrames.isHeartbeat(type)) {
             (Lane.inGroup(type) == Lane.MSGAPP ? msgApp : message).flush();
-        } else if (!isCoalescing.get() && isCoalescing.compareAndSet(false, true)) {
-            environment.scheduler().schedule(this::flushCoalesced, delay.toNanos());
+        } else if (!isHeartbeatFlushScheduled.get() && isHeartbeatFlushScheduled.compareAndSet(false, true)) {
+            environment.scheduler().schedule(this::flushHeartbeats, delay.toNanos());
         }
     }
 
-    private void flushCoalesced() {
-        isCoalescing.set(false);
+    private void flushHeartbeats() {
+        isHeartbeatFlushScheduled.set(false);
         message.flush();
     }
 
     /**
-     * Sends a message as {@link #send} does, but if the queue of its lane is full, a message of no group waits for
-     * space: until the peer reads, or the stream closes and the next dial fails.
+     * Like {@link #send}, but an ungrouped message waits for space in a full stream queue.
      *
-     * @return a stage that is complete when the message has been queued or dropped
+     * @return a stage that completes when the message has been queued or dropped
      */
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
         int bytes = DecodedSize.weight(envelope.message());
         Lane lane = lane(envelope, bytes);
-        StreamWriter writer = writerOf(lane);
-        if (writer == null || envelope.group() != Envelope.NO_GROUP || rejection(envelope, lane, bytes) != null) {
+        if (lane == Lane.PIPELINE
+                || envelope.group() != Envelope.NO_GROUP
+                || rejection(envelope, lane, bytes) != null) {
             send(envelope);
             return RaftCallback.ACCEPTED;
         }
-        return writer.offerWithBackpressure(envelope, bytes);
+        return (lane == Lane.MSGAPP ? msgApp : message).offerWithBackpressure(envelope, bytes);
     }
 
-    /** The lane that a message would take now. */
+    /** Returns the lane that a message would use now. */
     public Lane laneOf(Envelope envelope) {
         return lane(envelope, DecodedSize.weight(envelope.message()));
     }
 
-    /** Chooses the lane of a message, only by its group, its type, its size and the state of the streams. */
     private Lane lane(Envelope envelope, int bytes) {
         MessageType type = envelope.message().getType();
         if (envelope.group() != Envelope.NO_GROUP) {
             return Lane.inGroup(type);
         }
-        if (closed) {
-            // There are no streams any more. The message is counted on the lane that its type would normally use.
+        if (isClosed()) {
+            // Only decides where the drop is counted.
             return remote ? Lane.PIPELINE : Lane.of(type);
         }
         if (type == MessageType.MsgApp && msgApp.isUsable()) {
             return Lane.MSGAPP;
         }
-        boolean isForMessageLane = type != MessageType.MsgSnap && message.isUsable() && !isLongFallback(type, bytes);
-        return isForMessageLane ? Lane.MESSAGE : Lane.PIPELINE;
+        boolean prefersPipeline = type == MessageType.MsgSnap
+                || (type == MessageType.MsgApp && bytes > MAX_FALLBACK_BYTES && bytes <= maxBytes(Lane.PIPELINE));
+        return !prefersPipeline && message.isUsable() ? Lane.MESSAGE : Lane.PIPELINE;
     }
 
-    /** Why a message must not be sent on a lane now; null if it may be. */
-    private @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
-        if (closed) {
-            return DropReason.CLOSED;
+    /** Returns why a message cannot be sent on a lane, or null if it can. */
+    @Nullable DropReason rejection(Envelope envelope, Lane lane, int bytes) {
+        State current = state.get();
+        if (current != State.RUNNING) {
+            return current == State.CLOSED ? DropReason.CLOSED : DropReason.PAUSED;
         }
-        if (paused) {
-            return DropReason.PAUSED;
-        }
-        if (envelope.group() != Envelope.NO_GROUP && !mayTakeGroups()) {
+        if (envelope.group() != Envelope.NO_GROUP && dialect != Dialect.PUSH) {
             return DropReason.GROUPS_UNSUPPORTED;
         }
         return bytes > maxBytes(lane) ? DropReason.TOO_LARGE : null;
     }
 
-    private boolean mayTakeGroups() {
-        return dialect == Dialect.PUSH;
-    }
-
-    private int maxBytes(Lane lane) {
+    int maxBytes(Lane lane) {
         TransportConfig config = environment.config();
         return lane == Lane.PIPELINE
                 ? config.limits().postBytes()
                 : config.limits().messageBytes();
     }
 
-    /** Queues a message on a lane. Returns why it was not queued, or null if it was. */
+    /** Returns why the message was not queued, or null if it was. */
     private @Nullable DropReason offer(Envelope envelope, Lane lane, int bytes) {
-        StreamWriter writer = writerOf(lane);
-        if (writer == null) {
+        if (lane == Lane.PIPELINE) {
             return pipeline.offer(envelope, bytes) ? null : DropReason.NO_ROUTE;
         }
+        StreamWriter writer = lane == Lane.MSGAPP ? msgApp : message;
         if (envelope.group() != Envelope.NO_GROUP && !writer.isUsable()) {
             return DropReason.UNREACHABLE;
         }
         return writer.offer(envelope, bytes) ? null : DropReason.QUEUE_FULL;
     }
 
-    /** The writer of a lane; null for the pipeline, which has none. */
-    private @Nullable StreamWriter writerOf(Lane lane) {
-        return switch (lane) {
-            case MSGAPP -> msgApp;
-            case MESSAGE -> message;
-            case PIPELINE -> null;
-        };
+    /** Records that a received group message did not fit in a backlog. Its lane reports the drop to the peer. */
+    public void backlogFull(Envelope envelope) {
+        Lane lane = Lane.inGroup(envelope.message().getType());
+        (lane == Lane.MSGAPP ? inboundMsgApp : inboundMessage).groupDropped(envelope.group());
+        stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.BACKLOG_FULL);
     }
 
-    private boolean isLongFallback(MessageType type, int bytes) {
-        return type == MessageType.MsgApp
-                && bytes > FALLBACK_BYTES
-                && bytes <= environment.config().limits().postBytes();
+    // The streams that routing depends on.
+
+    /** Sets the peer's limits for streams that are attached from now on. */
+    public void limitsAnnounced(StreamLimits limits) {
+        peerLimits = limits;
     }
 
     /**
-     * Attaches a stream that this member writes to a lane. If the lane has a stream, that is closed.
+     * Attaches an outbound stream without extensions, replacing the lane's current one.
      *
-     * @param acknowledged whether the peer sends acknowledgements. If it does, silence means that it is dead
+     * @param acknowledged whether the peer sends acknowledgements, so that silence means failure
      */
     public OutboundStream attach(StreamType type, StreamSink sink, boolean acknowledged) {
         return attach(type, sink, acknowledged, Extensions.NONE);
     }
 
-    /** The same for a push stream with extensions. */
+    /** Attaches an outbound push stream, replacing the lane's current one. */
     public OutboundStream attach(StreamType type, StreamSink sink, Extensions extensions) {
         return attach(type, sink, true, extensions);
     }
@@ -430,217 +281,26 @@ public final class Peer {
         StreamSink wrapped =
                 extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats, type.lane()) : sink;
         StreamLimits limits = peerLimits;
-        return writer(type).attach(wrapped, encoder(type, limits), acknowledged, extensions, limits);
+        FrameEncoder encoder = StreamCodecs.encoder(environment.config(), id, type, limits);
+        return writer(type).attach(wrapped, encoder, acknowledged, extensions, limits);
     }
 
-    /** Whether a stream that this member writes is attached to a lane. */
     public boolean isAttached(StreamType type) {
         return writer(type).isAttached();
     }
 
-    /** The writer of a lane's streams to the peer. */
-    StreamWriter writer(StreamType type) {
-        return switch (type) {
-            case MSGAPP -> msgApp;
-            case MESSAGE -> message;
-        };
-    }
-
-    private FrameEncoder encoder(StreamType type, StreamLimits limits) {
-        int maxBytes = Math.min(environment.config().limits().messageBytes(), limits.maxMessageBytes());
-        return type == StreamType.MSGAPP
-                ? new MsgAppV2Encoder(environment.config().memberId().value(), id.value(), new FrameLimits(maxBytes))
-                : new MessageEncoder();
-    }
-
-    private FrameDecoder decoder(StreamType type, Extensions extensions) {
-        FrameLimits limits = new FrameLimits(environment.config().limits().messageBytes());
-        AbstractFrameDecoder ordinary = type == StreamType.MSGAPP
-                ? new MsgAppV2Decoder(environment.config().memberId().value(), id.value(), limits, received)
-                : new MessageDecoder(limits, received);
-        FrameDecoder frames =
-                extensions.hasGroups() ? new GroupDecoder(ordinary, id, ownLimits.groupSlots()) : ordinary;
-        return extensions.hasBlocks()
-                ? new BlockDecoder(
-                        frames,
-                        extensions.hasChecksums(),
-                        extensions.compression(),
-                        received,
-                        () -> stats.checksumMismatch(type.lane()))
-                : frames;
-    }
-
-    /** Lets the lanes of a remote queue messages, because its streams are about to be dialed. */
+    /** Lets a remote's lanes queue messages, because its streams are about to be dialed. */
     public void expectStreams() {
         msgApp.expectDial();
         message.expectDial();
     }
 
-    /** Returns whether the peer has dialed a stream that is open, or a snapshot is in flight. */
-    public boolean isInUse() {
-        Direction dialedByPeer = dialect == Dialect.PUSH ? Direction.INBOUND : Direction.OUTBOUND;
-        return hasStream(StreamType.MSGAPP, dialedByPeer)
-                || hasStream(StreamType.MESSAGE, dialedByPeer)
-                || !stats.snapshots().isEmpty();
-    }
-
-    /** Whether a lane has an open stream in one direction. */
-    public boolean hasStream(StreamType type, Direction direction) {
-        return direction == Direction.OUTBOUND
-                ? writer(type).isAttached()
-                : inbound(type).open() != null;
-    }
-
-    /**
-     * Whether a lane's stream has brought something lately. A peer sends a link heartbeat in each interval. Of a stream
-     * that this member writes, nothing is known.
-     */
-    private boolean isAlive(StreamType type, Direction direction) {
-        long silence = ALIVE_HEARTBEATS
-                * environment.config().timers().linkHeartbeatInterval().toNanos();
-        StreamReceiver open = inbound(type).open();
-        return direction == Direction.INBOUND
-                && open != null
-                && open.isAlive(environment.scheduler().nanoTime(), silence);
-    }
-
-    /**
-     * Decides about a stream that the peer asks for, which would replace the one it has.
-     *
-     * @return another process that claims to be the peer and has its streams, so that this stream must be refused;
-     *     empty if it may be opened
-     */
-    public Optional<StreamOrigin> rivalOf(StreamType type, Direction direction, StreamOrigin origin) {
-        DuplicateMemberDetector.Decision decision = duplicates.decide(type, direction, origin);
-        for (DuplicateMemberDetector.Slot loser : decision.losers()) {
-            closeStream(
-                    loser.type(),
-                    loser.direction(),
-                    new PeerUnreachableException("another process also claims to be member " + id));
-        }
-        return decision.rival();
-    }
-
-    /**
-     * Decides about a post of the peer.
-     *
-     * @return another process that claims to be the peer and has its streams, so that this post must be refused; empty
-     *     if it may be taken
-     */
-    public Optional<StreamOrigin> rivalOfPost(StreamOrigin origin) {
-        return duplicates.rivalOfPost(origin);
-    }
-
-    /** Returns the peer's last known {@link Protocol#INCARNATION}; null if it is unknown. */
-    public @Nullable String incarnation() {
-        // The streams of etcd's dialect do not announce it, so it would be stale after each restart.
-        return dialect == Dialect.PUSH ? incarnation : null;
-    }
-
-    /** Sets the incarnation for which posts are meant. Null lets any incarnation accept them. */
-    public void setIncarnation(@Nullable String value) {
-        incarnation = value;
-    }
-
-    /** Forgets the incarnation if nothing listens at the peer's URL, or the next process would reject the first posts. */
-    public void requestFailed(Throwable failure) {
-        if (failure instanceof ConnectException || failure.getCause() instanceof ConnectException) {
-            incarnation = null;
-        }
-    }
-
-    /** The peer has responded to a probe, with this {@code X-Rafthttp-Instance-Digest} or without one. */
-    public void provedBy(@Nullable String instanceDigest) {
-        duplicates.provedBy(instanceDigest);
-    }
-
-    /**
-     * Runs a check now, and again whenever the peer's URLs, its name or the files of TLS may have changed.
-     *
-     * @param check closes a stream that the peer has dialled, if its certificate no longer speaks for the peer
-     * @return ends the checks
-     */
-    public Runnable whileTrusted(Runnable check) {
-        trustChecks.add(check);
-        check.run();
-        return () -> trustChecks.remove(check);
-    }
-
-    /** Runs the checks of {@link #whileTrusted}. */
-    public void closeUntrusted() {
-        trustChecks.forEach(Runnable::run);
-    }
-
-    /**
-     * Accepts a stream that the peer writes. If the peer already has one for that lane, that is closed.
-     *
-     * @param stream the connection from which the bytes come
-     * @param maxSilence how long the stream may bring no byte before it is closed
-     * @throws PeerUnreachableException if this peer has been removed meanwhile
-     */
-    public StreamReceiver accept(StreamType type, InboundStream stream, Duration maxSilence) {
-        return accept(type, stream, maxSilence, DialNumber.NONE, Extensions.NONE);
-    }
-
-    /** The same for a stream that the peer has dialled. It is closed instead if a later dial has overtaken it. */
-    public StreamReceiver accept(
-            StreamType type, InboundStream stream, Duration maxSilence, DialNumber dial, Extensions extensions) {
-        if (closed) {
-            throw new PeerUnreachableException("peer " + id + " has been removed");
-        }
-        InboundLane lane = inbound(type);
-        StreamReceiver receiver = new StreamReceiver(
-                inbox,
-                stats,
-                lane,
-                mailbox,
-                decoder(type, extensions),
-                extensions,
-                stream,
-                environment.scheduler(),
-                maxSilence.toNanos());
-        mailbox.execute(() -> {
-            lane.accepted(receiver, dial);
-            if (!isReceiving()) {
-                receiver.close(noNode());
-            }
-        });
-        return receiver;
-    }
-
-    /**
-     * Accepts a stream that the peer sends as a series of finite posts; otherwise as {@link #accept}.
-     *
-     * @param id by which its later posts name it
-     */
-    public BatchReceiver acceptBatches(StreamType type, String id, DialNumber dial, Extensions extensions) {
-        BatchReceiver receiver = new BatchReceiver(
-                environment,
-                extensions,
-                stream -> accept(type, stream, environment.config().timers().streamTimeout(), dial, extensions));
-        batches.values().removeIf(BatchReceiver::isClosed);
-        batches.put(type + id, receiver);
-        return receiver;
-    }
-
-    /** The stream that {@link #acceptBatches} has accepted under an ID, if it is still known. */
-    public Optional<BatchReceiver> batches(StreamType type, String id) {
-        return Optional.ofNullable(batches.get(type + id));
-    }
-
-    /** Where the events of this peer are recorded, and its timeouts are derived. */
-    public PeerStats stats() {
-        return stats;
-    }
-
-    /** Whether the stream that this member writes on a lane was dialled by etcd, and not by a transport like this one. */
-    boolean isReadByEtcd(StreamType type) {
-        return duplicates.isHeldWithoutInstance(type, Direction.OUTBOUND);
-    }
-
-    /** {@linkplain OutboundStream#finish Finishes} the stream that this member writes on a lane, if there is one. */
-    void finishStream(StreamType type) {
-        writer(type).finish();
+    /** Detaches a lane after a failed dial, and moves on to the peer's next URL. */
+    void dialFailed(StreamType type, URI url, RaftTransportException cause) {
+        incarnation.requestFailed(cause);
+        urls.unreachable(url);
+        writer(type).dialFailed();
+        stats.dialFailed(type, url, cause);
     }
 
     /** Closes a lane's stream in one direction, if there is one. */
@@ -652,143 +312,34 @@ public final class Peer {
         }
     }
 
-    /**
-     * Takes a message that came as a post of this peer.
-     *
-     * @return {@link RaftCallback#ACCEPTED}, or a stage that is completed when Raft has taken the message, and completed
-     *     exceptionally if Raft fails to take it
-     * @throws Exception if Raft threw it, or if the peer is paused
-     */
-    public CompletionStage<Void> receivedPost(Message m) throws Exception {
-        return inbox.takePost(m);
+    private boolean hasStreamDialedByPeer(StreamType type) {
+        return dialect == Dialect.PUSH ? inbound(type).isOpen() : isAttached(type);
     }
 
-    /** The rule that a message breaks which the peer has posted, which is then counted as dropped; empty if none. */
-    public Optional<DropReason> checkPost(Message m) {
-        return inbox.checkPost(Envelope.NO_GROUP, m, false);
+    // Lifecycle.
+
+    /** Starts link heartbeats and failure detection. Call once. */
+    public void start() {
+        stats.started(this::status);
+        mailbox.execute(watchdog::start);
     }
 
-    /**
-     * Begins to send a snapshot with its data. The caller then does the sending.
-     *
-     * @param ofGroup how many snapshots of the group are already being sent to the peer
-     * @param ofAll the same for all groups together
-     * @throws RaftTransportException if it cannot be sent now. This has been counted and reported
-     */
-    public SnapshotDelivery sendingSnapshot(long group, Message m, int ofGroup, int ofAll) {
-        int limit = environment.config().limits().postBytes();
-        if (closed) {
-            stats.dropped(Lane.PIPELINE, group, m, DropReason.CLOSED);
-            throw new PeerUnreachableException("peer " + id + " has been removed or closed");
-        }
-        if (paused) {
-            stats.dropped(Lane.PIPELINE, group, m, DropReason.PAUSED);
-            throw new PeerUnreachableException("peer " + id + " is paused");
-        }
-        if (DecodedSize.weight(m) > limit) {
-            stats.dropped(Lane.PIPELINE, group, m, DropReason.TOO_LARGE);
-            throw new FrameTooLargeException("the message of the snapshot to peer " + id + " has "
-                    + m.getSerializedSize() + " bytes without its data, above the limit of " + limit);
-        }
-        if (group != Envelope.NO_GROUP && !mayTakeGroups()) {
-            stats.dropped(Lane.PIPELINE, group, m, DropReason.GROUPS_UNSUPPORTED);
-            throw new PeerUnreachableException("peer " + id + " speaks etcd's dialect, which has no groups");
-        }
-        if (ofGroup >= MAX_SNAPSHOTS || ofAll >= MAX_SNAPSHOTS_OF_GROUPS) {
-            stats.dropped(Lane.PIPELINE, group, m, DropReason.QUEUE_FULL);
-            throw new PeerUnreachableException((ofGroup >= MAX_SNAPSHOTS ? ofGroup : ofAll)
-                    + " snapshots are already being sent to peer " + id + ", which is the limit");
-        }
-        return new SnapshotDelivery(group, m, urls, environment.scheduler(), stats);
+    /** While paused, messages are dropped in both directions. */
+    public void setPaused(boolean paused) {
+        state.updateAndGet(current -> current == State.CLOSED ? current : paused ? State.PAUSED : State.RUNNING);
+        inbox.setPaused(paused);
     }
 
-    /** Begins to receive a snapshot from the peer with its data. */
-    public SnapshotReceipt receivingSnapshot(long group, long term, long index) {
-        return new SnapshotReceipt(group, term, index, environment.scheduler(), stats);
-    }
-
-    /** The rule that the message of a snapshot from the peer breaks, which is then counted as dropped; empty if it breaks none. */
-    public Optional<DropReason> checkSnapshot(long group, Message m) {
-        return inbox.checkPost(group, m, true);
-    }
-
-    /**
-     * Counts the message of a snapshot from the peer. The caller then gives it to Raft.
-     *
-     * @throws PeerUnreachableException if the peer is paused
-     */
-    public void acceptSnapshot(Message m) {
-        inbox.acceptPost(m);
-    }
-
-    /** Returns whether the peer's streams, posts and snapshots may be accepted. */
-    public boolean isReceiving() {
-        return inbox.isReceiving();
-    }
-
-    /** Returns a number that {@link #stopReceiving} changes. A snapshot must be delivered in the epoch in which it began. */
-    public int receiveEpoch() {
-        return receiveEpoch.get();
-    }
-
-    /** Accepts the peer's messages again. */
-    public void startReceiving() {
-        inbox.startReceiving();
-    }
-
-    /** Closes the streams from the peer and discards its backlog. Both have happened when this method returns. */
+    /** Closes the inbound streams and discards the backlog before returning. {@link Inbox#startReceiving} resumes receiving. */
     public void stopReceiving() {
-        receiveEpoch.incrementAndGet();
         inbox.stopReceiving();
-        for (InboundLane lane : inbound.values()) {
-            StreamReceiver open = lane.open();
-            if (open != null) {
-                open.close(noNode());
-            }
-        }
+        inboundMsgApp.closeIfNotReceiving();
+        inboundMessage.closeIfNotReceiving();
     }
 
-    private static PeerUnreachableException noNode() {
-        return new PeerUnreachableException("the local Raft node has detached");
-    }
-
-    public boolean isPaused() {
-        return paused;
-    }
-
-    public boolean isClosed() {
-        return closed;
-    }
-
-    /** A dial of one of the peer's URLs has failed. The next dial uses another URL. */
-    void dialFailed(StreamType type, URI url, RaftTransportException cause) {
-        requestFailed(cause);
-        urls.unreachable(url);
-        writer(type).dialFailed();
-        stats.dialFailed(type, url, cause);
-    }
-
-    /** What this member accepts on the streams from the peer. */
-    public StreamLimits ownLimits() {
-        return ownLimits;
-    }
-
-    /** The peer has stated what it accepts on the stream that is about to be attached. */
-    public void limitsAnnounced(StreamLimits limits) {
-        peerLimits = limits;
-    }
-
-    /** Counts a received message of a group that no backlog had space for, and reports it to the peer. */
-    public void backlogFull(Envelope envelope) {
-        Lane lane = Lane.inGroup(envelope.message().getType());
-        inbound(lane == Lane.MSGAPP ? StreamType.MSGAPP : StreamType.MESSAGE).groupDropped(envelope.group());
-        stats.droppedReceived(lane, envelope.group(), envelope.message(), DropReason.BACKLOG_FULL);
-    }
-
-    /** Closes all streams in both directions, and drops the messages that are queued. */
+    /** Closes all streams and drops all queued messages. */
     public void close() {
-        closed = true;
-
+        state.set(State.CLOSED);
         stats.close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(cause);
@@ -796,73 +347,117 @@ public final class Peer {
         pipeline.close();
         inbox.close();
         mailbox.execute(() -> {
-            ticks.cancel();
-            inbound.values().forEach(lane -> lane.close(cause));
+            watchdog.stop();
+            inboundMsgApp.close(cause);
+            inboundMessage.close(cause);
         });
     }
 
-    public MemberId id() {
-        return id;
+    public boolean isPaused() {
+        return state.get() == State.PAUSED;
     }
 
-    /** Decides which member dials the streams. */
-    public Dialect dialect() {
-        return dialect;
+    public boolean isClosed() {
+        return state.get() == State.CLOSED;
     }
 
-    /** Returns whether the member is a remote rather than a peer. */
-    public boolean isRemote() {
-        return remote;
+    /** Returns whether a stream that the peer dialed is open, or a snapshot is in flight. */
+    public boolean isInUse() {
+        return Stream.of(StreamType.values()).anyMatch(this::hasStreamDialedByPeer)
+                || !stats.snapshots().isEmpty();
     }
 
-    /** Picks the URL to dial. */
-    public UrlPicker urls() {
-        return urls;
-    }
-
-    /** Drops messages in both directions until {@code paused} is false again. */
-    public void setPaused(boolean paused) {
-        this.paused = paused;
-        inbox.setPaused(paused);
-    }
-
-    /** The time since which the peer has been active; empty if it is not active. */
     public Optional<Instant> activeSince() {
         return stats.activeSince();
     }
 
-    /** The peer's status now. */
     public PeerStatus status() {
         Map<Lane, LaneStatus> lanes = Map.of(
                 Lane.MSGAPP, msgApp.status(),
                 Lane.MESSAGE, message.status(),
                 Lane.PIPELINE, pipeline.status());
+        int peerMaxBytes = peerLimits.maxMessageBytes();
         return new PeerStatus(
                 id,
                 urls.urls(),
                 dialect,
                 stats.activeSince(),
                 remote,
-                paused,
+                isPaused(),
                 lanes,
                 stats.received(),
                 stats.impersonations(),
                 stats.link(),
                 stats.probe(),
                 stats.snapshots(),
-                messageLimits());
+                peerMaxBytes == StreamLimits.UNSTATED.maxMessageBytes()
+                        ? Optional.empty()
+                        : Optional.of(new MessageLimits(ownLimits.maxMessageBytes(), peerMaxBytes)));
     }
 
-    private Optional<MessageLimits> messageLimits() {
-        int stated = peerLimits.maxMessageBytes();
-        return stated == StreamLimits.UNSTATED.maxMessageBytes()
-                ? Optional.empty()
-                : Optional.of(new MessageLimits(ownLimits.maxMessageBytes(), stated));
+    // Parts.
+
+    public MemberId id() {
+        return id;
+    }
+
+    public Dialect dialect() {
+        return dialect;
+    }
+
+    public boolean isRemote() {
+        return remote;
+    }
+
+    public UrlPicker urls() {
+        return urls;
+    }
+
+    public PeerStats stats() {
+        return stats;
+    }
+
+    public Inbox inbox() {
+        return inbox;
+    }
+
+    public InboundLane inbound(StreamType type) {
+        return type == StreamType.MSGAPP ? inboundMsgApp : inboundMessage;
+    }
+
+    /** Returns the limits that this member applies to inbound streams. */
+    public StreamLimits ownLimits() {
+        return ownLimits;
+    }
+
+    public DuplicateMemberDetector duplicates() {
+        return duplicates;
+    }
+
+    public Incarnation incarnation() {
+        return incarnation;
+    }
+
+    public TrustChecks trustChecks() {
+        return trustChecks;
+    }
+
+    StreamWriter writer(StreamType type) {
+        return type == StreamType.MSGAPP ? msgApp : message;
+    }
+
+    Mailbox mailbox() {
+        return mailbox;
+    }
+
+    Clock clock() {
+        return environment.scheduler();
     }
 
     @Override
     public String toString() {
-        return "peer " + id + " (" + dialect + ") at " + urls.urls() + (closed ? ", closed" : paused ? ", paused" : "")
-                + ", " + msgApp + ", " + message + ", " + pipeline;
+        return "peer " + id + " (" + dialect + ") at " + urls.urls()
+                + (isClosed() ? ", closed" : isPaused() ? ", paused" : "") + ", " + msgApp + ", " + message + ", "
+                + pipeline;
     }
 }

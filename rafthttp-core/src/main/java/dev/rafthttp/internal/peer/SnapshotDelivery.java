@@ -1,8 +1,12 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Clock;
@@ -18,6 +22,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * and tell Raft. Only the first outcome counts. This is etcd's {@code snapshotSender} without the sending. Any thread.
  */
 public final class SnapshotDelivery {
+    /** Concurrent snapshots per peer and group. Raft sends one at a time, but may start the next while one is stalled. */
+    public static final int MAX_PER_GROUP = 8;
+
+    /** Concurrent snapshots per peer, including queued ones. Each may hold a file open. */
+    public static final int MAX_PER_PEER = 4096;
+
     private final long group;
     private final Message message;
     private final UrlPicker urls;
@@ -30,7 +40,37 @@ public final class SnapshotDelivery {
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile URI url;
 
-    SnapshotDelivery(long group, Message message, UrlPicker urls, Clock clock, PeerStats stats) {
+    /**
+     * Admits a snapshot, which the caller then transfers.
+     *
+     * @param inGroup the group's snapshots that are already being sent to the peer
+     * @param total the same for all groups
+     * @throws RaftTransportException if the snapshot is dropped, which has been counted and reported
+     */
+    public static SnapshotDelivery begin(Peer peer, long group, Message m, int inGroup, int total) {
+        DropReason reason = peer.rejection(new Envelope(peer.id(), group, m), Lane.PIPELINE, DecodedSize.weight(m));
+        if (reason == null && (inGroup >= MAX_PER_GROUP || total >= MAX_PER_PEER)) {
+            reason = DropReason.QUEUE_FULL;
+        }
+        if (reason == null) {
+            return new SnapshotDelivery(group, m, peer.urls(), peer.clock(), peer.stats());
+        }
+        peer.stats().dropped(Lane.PIPELINE, group, m, reason);
+        String problem = "cannot send snapshot to peer " + peer.id() + ": ";
+        throw switch (reason) {
+            case TOO_LARGE ->
+                new FrameTooLargeException(problem + "message of " + m.getSerializedSize()
+                        + " bytes (excluding data) exceeds the limit of " + peer.maxBytes(Lane.PIPELINE));
+            case QUEUE_FULL ->
+                new PeerUnreachableException(problem + "limit of "
+                        + (inGroup >= MAX_PER_GROUP ? MAX_PER_GROUP : MAX_PER_PEER) + " concurrent snapshots reached");
+            case GROUPS_UNSUPPORTED -> new PeerUnreachableException(problem + "etcd's dialect does not support groups");
+            case PAUSED -> new PeerUnreachableException(problem + "it is paused");
+            default -> new PeerUnreachableException(problem + "it has been removed or closed");
+        };
+    }
+
+    private SnapshotDelivery(long group, Message message, UrlPicker urls, Clock clock, PeerStats stats) {
         this.group = group;
         this.message = message;
         this.urls = urls;

@@ -11,9 +11,9 @@ public final class SnapshotReceipt {
     private final long startNanos;
     private final SnapshotMeter meter;
 
-    SnapshotReceipt(long group, long term, long index, Clock clock, PeerStats stats) {
-        this.clock = clock;
-        this.stats = stats;
+    public SnapshotReceipt(Peer peer, long group, long term, long index) {
+        this.clock = peer.clock();
+        this.stats = peer.stats();
         this.startNanos = clock.nanoTime();
         this.meter = stats.snapshotBegun(false, group, term, index);
     }

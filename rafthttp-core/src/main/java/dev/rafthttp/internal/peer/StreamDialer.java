@@ -160,7 +160,9 @@ final class StreamDialer {
     void dial() {
         wanted = current != null;
         // In etcd's dialect the dialed stream carries the peer's messages.
-        if (current == null && !closed && (peer.dialect() == Dialect.PUSH || peer.isReceiving())) {
+        if (current == null
+                && !closed
+                && (peer.dialect() == Dialect.PUSH || peer.inbox().isReceiving())) {
             redial.cancel();
             begin(new Attempt(peer.urls().pick(), prefersBatches, null));
         }
@@ -645,13 +647,13 @@ final class StreamDialer {
         }
         servedCertificates = acceptedCertificates;
         // Other readers replace the stream themselves. A relay does not wait for that: it would close both halves.
-        if (peer.isReadByEtcd(type) || !byItself) {
+        if (peer.duplicates().isDialedByEtcd(type) || !byItself) {
             LOG.info(
                     "ending the {} stream to peer {}, so that it dials again with {}",
                     type.label(),
                     peer.id(),
                     acceptedCertificates.get());
-            peer.finishStream(type);
+            peer.writer(type).finish();
         }
     }
 }

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The process from which a request for a stream, or a post, comes.
@@ -25,26 +26,12 @@ public record StreamOrigin(String host, int port, String urls, String instance) 
         }
     }
 
-    /** Whether both may be the same process. */
-    boolean maySameProcessAs(StreamOrigin other) {
-        return bothSay(other) ? instance.equals(other.instance) : host.equals(other.host) && urls.equals(other.urls);
-    }
-
-    /** Whether both are certainly the same process. */
-    boolean isSameProcessAs(StreamOrigin other) {
-        return bothSay(other) && instance.equals(other.instance);
-    }
-
-    /**
-     * Whether the other is another process, as far as anybody can know. A process that has named an instance names it in
-     * each request.
-     */
-    boolean isOtherThan(StreamOrigin other) {
-        return instance.isEmpty() ? !maySameProcessAs(other) : !instance.equals(other.instance);
-    }
-
-    private boolean bothSay(StreamOrigin other) {
-        return !instance.isEmpty() && !other.instance.isEmpty();
+    /** Compares by instance ID if this process has one. Otherwise, as for etcd, compares the host and the advertised URLs. */
+    boolean isSameProcessAs(@Nullable StreamOrigin other) {
+        return other != null
+                && (instance.isEmpty()
+                        ? host.equals(other.host) && urls.equals(other.urls)
+                        : instance.equals(other.instance));
     }
 
     @Override

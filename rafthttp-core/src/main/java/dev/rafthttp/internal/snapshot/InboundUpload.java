@@ -118,7 +118,7 @@ final class InboundUpload {
         group = offer.group();
         term = offer.term();
         index = offer.index();
-        epoch = sender.receiveEpoch();
+        epoch = sender.inbox().epoch();
         path = directory.pathOf(sender.id(), offer);
         directory.acquire(path);
         try {
@@ -127,7 +127,7 @@ final class InboundUpload {
             directory.release(path);
             throw e;
         }
-        receipt = sender.receivingSnapshot(group, term, index);
+        receipt = new SnapshotReceipt(sender, group, term, index);
         receipt.meter().enter(State.RESUMING);
         inBackground(file::load, () -> enter(Phase.OPEN));
     }
@@ -316,10 +316,10 @@ final class InboundUpload {
         CompletionStage<Void> outcome;
         try {
             Message message = extract(charge, staged.file());
-            if (sender.receiveEpoch() != epoch) {
+            if (sender.inbox().epoch() != epoch) {
                 throw nodeDetached();
             }
-            sender.acceptSnapshot(message);
+            sender.inbox().acceptPost(message);
             outcome = staged.deliver(new Envelope(sender.id(), group, message), inline);
         } catch (IOException | RuntimeException | Error e) {
             outcome = CompletableFuture.failedStage(e);
@@ -374,7 +374,7 @@ final class InboundUpload {
         } catch (IOException | FrameTooLargeException e) {
             throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }
-        Optional<DropReason> broken = sender.checkSnapshot(group, message);
+        Optional<DropReason> broken = sender.inbox().checkSnapshot(group, message);
         if (broken.isPresent()) {
             throw new SnapshotRejectedException(
                     Refusal.of(broken.get()), broken.get().label());
@@ -396,7 +396,7 @@ final class InboundUpload {
 
     /** Fails the upload if the Raft node that it was sent to has detached. Its file stays, so a new attempt can resume. */
     void abortIfNodeDetached() {
-        if (phase != Phase.COMPLETING && sender.receiveEpoch() != epoch) {
+        if (phase != Phase.COMPLETING && sender.inbox().epoch() != epoch) {
             end(refusalFor(nodeDetached()), false);
         }
     }

@@ -66,7 +66,7 @@ public final class SnapshotSender {
         }
         Job job;
         try {
-            job = new Job(message, data, inline, peer.sendingSnapshot(group, message, ofGroup, ofAll));
+            job = new Job(message, data, inline, SnapshotDelivery.begin(peer, group, message, ofGroup, ofAll));
         } catch (RaftTransportException e) {
             unreserve(group);
             return unsent(source, e);

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.util.SafeFiles;
@@ -126,7 +126,7 @@ final class StagingDirectory {
         delete(unused().stream()
                 .filter(file -> file.sender == sender.value())
                 .sorted(Comparator.comparing(Unused::modified).reversed())
-                .skip(Peer.MAX_SNAPSHOTS));
+                .skip(SnapshotDelivery.MAX_PER_GROUP));
     }
 
     /** @throws SnapshotRejectedException if the receiver takes no more from the sender */

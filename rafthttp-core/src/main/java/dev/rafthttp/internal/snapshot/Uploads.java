@@ -3,6 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.UploadRequest.Offer;
 import dev.rafthttp.internal.snapshot.UploadRequest.ToUpload;
@@ -45,7 +46,7 @@ public final class Uploads {
     private static final int MAX_SMALL = 64;
 
     /** The same for all groups together: a member that returns gets a snapshot of each. */
-    private static final int MAX_SMALL_OF_GROUPS = 2 * Peer.MAX_SNAPSHOTS_OF_GROUPS;
+    private static final int MAX_SMALL_OF_GROUPS = 2 * SnapshotDelivery.MAX_PER_PEER;
 
     private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -207,7 +208,7 @@ public final class Uploads {
 
     /** A sender runs fewer uploads than it has slots. So if all are taken, it has abandoned some, as by a restart. */
     private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
-        if (active.size() >= Peer.MAX_SNAPSHOTS) {
+        if (active.size() >= SnapshotDelivery.MAX_PER_GROUP) {
             active.stream()
                     .filter(upload -> upload.idleNanos() >= 0)
                     .max(Comparator.comparingLong(InboundUpload::idleNanos))

@@ -3,7 +3,6 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rafthttp.Direction;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.ScriptedInbound;
@@ -20,7 +19,7 @@ class BatchReceiverTest {
 
     private final PeerBench bench = new PeerBench();
     private final BatchReceiver receiver =
-            bench.peer.acceptBatches(StreamType.MESSAGE, "one", new DialNumber("process", 2), Extensions.NONE);
+            bench.peer.inbound(StreamType.MESSAGE).acceptBatches("one", new DialNumber("process", 2), Extensions.NONE);
 
     /** The outcomes of a post: how many messages were consumed or are backpressured, or the refusal. */
     private List<String> post(Batch batch) {
@@ -108,7 +107,7 @@ class BatchReceiverTest {
 
         assertThat(last(FRAME)).containsExactly("consumed 1");
 
-        assertThat(bench.peer.hasStream(StreamType.MESSAGE, Direction.INBOUND)).isFalse();
+        assertThat(bench.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
         assertThat(last(FRAME)).containsExactly("consumed 1");
         assertThat(post(FRAME, 2 * FRAME)).containsExactly("UNKNOWN_STREAM");
         assertThat(bench.metrics.count("corrupt", Lane.MESSAGE)).isZero();
@@ -127,7 +126,7 @@ class BatchReceiverTest {
         assertThat(post(new Batch(0, Position.MIDDLE, ByteBuffer.allocate(8).putLong(0, -1))))
                 .containsExactly("UNKNOWN_STREAM");
 
-        assertThat(bench.peer.hasStream(StreamType.MESSAGE, Direction.INBOUND)).isFalse();
+        assertThat(bench.peer.inbound(StreamType.MESSAGE).isOpen()).isFalse();
     }
 
     @Test
@@ -135,16 +134,17 @@ class BatchReceiverTest {
         bench.raft.backpressure().holdWhen(message -> true);
         List<String> held = post(0, 2 * FRAME);
 
-        BatchReceiver newer =
-                bench.peer.acceptBatches(StreamType.MESSAGE, "two", new DialNumber("process", 3), Extensions.NONE);
+        BatchReceiver newer = bench.peer
+                .inbound(StreamType.MESSAGE)
+                .acceptBatches("two", new DialNumber("process", 3), Extensions.NONE);
         bench.raft.backpressure().release();
         bench.pass(1000);
 
         assertThat(held).containsExactly("UNKNOWN_STREAM");
         assertThat(last(2 * FRAME)).containsExactly("UNKNOWN_STREAM");
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
-        assertThat(bench.peer.batches(StreamType.MESSAGE, "one")).isEmpty();
-        assertThat(bench.peer.batches(StreamType.MESSAGE, "two")).contains(newer);
+        assertThat(bench.peer.inbound(StreamType.MESSAGE).batches("one")).isEmpty();
+        assertThat(bench.peer.inbound(StreamType.MESSAGE).batches("two")).contains(newer);
     }
 
     @Test
@@ -162,19 +162,20 @@ class BatchReceiverTest {
         DialNumber earlier = new DialNumber("process", 1);
         List<Throwable> closed = new ArrayList<>();
 
-        bench.peer.accept(
-                StreamType.MESSAGE, new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier, Extensions.NONE);
-        BatchReceiver late = bench.peer.acceptBatches(StreamType.MESSAGE, "late", earlier, Extensions.NONE);
+        bench.peer
+                .inbound(StreamType.MESSAGE)
+                .accept(new ScriptedInbound(closed::add), PeerBench.MAX_SILENCE, earlier, Extensions.NONE);
+        BatchReceiver late = bench.peer.inbound(StreamType.MESSAGE).acceptBatches("late", earlier, Extensions.NONE);
 
         assertThat(closed).hasSize(1);
         assertThat(late.isClosed()).isTrue();
-        assertThat(bench.peer.batches(StreamType.MESSAGE, "one")).containsSame(receiver);
+        assertThat(bench.peer.inbound(StreamType.MESSAGE).batches("one")).containsSame(receiver);
         assertThat(post(0, FRAME)).containsExactly("consumed 1");
     }
 
     @Test
     void shouldReplaceTheStreamWhenARestartedProcessDialsWithALowerNumber() {
-        bench.peer.acceptBatches(StreamType.MESSAGE, "new", new DialNumber("restarted", 1), Extensions.NONE);
+        bench.peer.inbound(StreamType.MESSAGE).acceptBatches("new", new DialNumber("restarted", 1), Extensions.NONE);
 
         assertThat(receiver.isClosed()).isTrue();
     }

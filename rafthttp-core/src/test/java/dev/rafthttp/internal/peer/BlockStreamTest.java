@@ -100,7 +100,7 @@ class BlockStreamTest {
         closed.close(LOST);
         assertThat(deflate.nativeBytes()).as("after it was closed").isZero();
 
-        bench.peer.acceptBatches(StreamType.MESSAGE, "id", DialNumber.NONE, extensions);
+        bench.peer.inbound(StreamType.MESSAGE).acceptBatches("id", DialNumber.NONE, extensions);
         bench.pass(2_000);
         assertThat(deflate.nativeBytes()).as("after silence").isZero();
 
@@ -136,7 +136,8 @@ class BlockStreamTest {
         List<Object> responses = new ArrayList<>();
 
         bench.peer
-                .acceptBatches(StreamType.MESSAGE, "id", DialNumber.NONE, extensions)
+                .inbound(StreamType.MESSAGE)
+                .acceptBatches("id", DialNumber.NONE, extensions)
                 .receive(new Batch(0, Batch.Position.MIDDLE, body), new BatchReceiver.Responder() {
                     @Override
                     public void respond(Batch.Response response) {
@@ -161,7 +162,9 @@ class BlockStreamTest {
     }
 
     private StreamReceiver accept(InboundStream stream) {
-        return bench.peer.accept(StreamType.MESSAGE, stream, PeerBench.MAX_SILENCE, DialNumber.NONE, extensions);
+        return bench.peer
+                .inbound(StreamType.MESSAGE)
+                .accept(stream, PeerBench.MAX_SILENCE, DialNumber.NONE, extensions);
     }
 
     private byte[] written(Message... messages) {

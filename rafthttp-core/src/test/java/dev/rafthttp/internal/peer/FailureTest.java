@@ -169,7 +169,8 @@ class FailureTest {
         Peer peer = peer(fixture.metrics, coupler, fixture.executor);
         List<Throwable> causes = new ArrayList<>();
 
-        peer.accept(StreamType.MESSAGE, new ScriptedInbound(causes::add), Duration.ofSeconds(3))
+        peer.inbound(StreamType.MESSAGE)
+                .accept(new ScriptedInbound(causes::add), Duration.ofSeconds(3))
                 .begin();
 
         assertThat(causes).containsExactly(failure);
@@ -197,7 +198,7 @@ class FailureTest {
             send(peer, heartbeat(i));
         }
         assertThat(poster.posts()).hasSize(40);
-        StreamReceiver receiver = peer.accept(StreamType.MESSAGE, new ScriptedInbound(), Duration.ofSeconds(3));
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), Duration.ofSeconds(3));
         receiver.receive(PeerBench.frames(heartbeat(7), heartbeat(8)));
         receiver.close(new IOException("reset"));
         assertThat(fixture.raft.processed()).hasSize(2);

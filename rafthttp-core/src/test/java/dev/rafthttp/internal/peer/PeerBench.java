@@ -80,7 +80,7 @@ final class PeerBench {
 
     /** Takes a stream that the peer writes. */
     StreamReceiver accept(StreamType type, InboundStream stream) {
-        return peer.accept(type, stream, MAX_SILENCE);
+        return peer.inbound(type).accept(stream, MAX_SILENCE);
     }
 
     StreamReceiver accept(StreamType type) {

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.entry;
 
-import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.StreamType;
@@ -283,7 +282,7 @@ class PeerReceiveTest {
 
     @Test
     void shouldGiveAPostToRaftOnTheCallersThread() throws Exception {
-        bench.peer.receivedPost(heartbeat(1));
+        bench.peer.inbox().takePost(heartbeat(1));
 
         assertThat(bench.processed()).containsExactly("MsgHeartbeat 1");
         assertThat(bench.peer.status().received()).isEqualTo(1);
@@ -298,7 +297,7 @@ class PeerReceiveTest {
             throw full;
         });
 
-        assertThatThrownBy(() -> bench.peer.receivedPost(heartbeat(1))).isSameAs(full);
+        assertThatThrownBy(() -> bench.peer.inbox().takePost(heartbeat(1))).isSameAs(full);
         assertThat(bench.metrics.count("processFailed", Lane.PIPELINE, MessageType.MsgHeartbeat))
                 .isEqualTo(1);
     }
@@ -307,7 +306,7 @@ class PeerReceiveTest {
     void shouldRefuseAPostWhilePaused() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.receivedPost(heartbeat(1))).hasMessage("peer 2 is paused");
+        assertThatThrownBy(() -> bench.peer.inbox().takePost(heartbeat(1))).hasMessage("peer 2 is paused");
         assertThat(bench.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.PAUSED, 1L));
     }
 
@@ -315,7 +314,7 @@ class PeerReceiveTest {
     void shouldReportNoSnapshotWhenOneThatCameIsDropped() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.receivedPost(snapshot(1))).hasMessage("peer 2 is paused");
+        assertThatThrownBy(() -> bench.peer.inbox().takePost(snapshot(1))).hasMessage("peer 2 is paused");
         bench.settle();
 
         assertThat(bench.raft.snapshots()).isEmpty();
@@ -353,7 +352,7 @@ class PeerReceiveTest {
     }
 
     private Optional<StreamOrigin> rivalOf(StreamOrigin origin) {
-        return bench.peer.rivalOf(StreamType.MESSAGE, Direction.INBOUND, origin);
+        return bench.peer.duplicates().claimStream(StreamType.MESSAGE, origin);
     }
 
     @Test
@@ -399,7 +398,7 @@ class PeerReceiveTest {
     void shouldDeliverAnUnknownTypeOnlyWhenRaftAsksForIt(boolean asks) throws Exception {
         PeerBench bench = new PeerBench(config -> config.unknownTypes(asks), false);
         Peer peer = bench.peer;
-        StreamReceiver receiver = peer.accept(StreamType.MESSAGE, new ScriptedInbound(), PeerBench.MAX_SILENCE);
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), PeerBench.MAX_SILENCE);
         // Type 99.
         Message unknown = Message.parseFrom(new byte[] {0x08, 99});
 

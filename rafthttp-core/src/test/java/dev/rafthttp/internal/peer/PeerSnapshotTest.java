@@ -32,7 +32,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFinishOnceWhenThePeerHasTakenIt() {
-        SnapshotDelivery delivery = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         delivery.wrote(1000);
         delivery.wrote(24);
         assertThat(bench.raft.snapshots()).isEmpty();
@@ -53,17 +53,17 @@ class PeerSnapshotTest {
     @Test
     void shouldCountInThePipelinesAccountWhateverBecomesOfIt() {
         PeerUnreachableException refusal = new PeerUnreachableException("disk full");
-        SnapshotDelivery taken = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
+        SnapshotDelivery taken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         taken.begun();
         taken.begun();
         taken.delivered();
-        SnapshotDelivery refused = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
+        SnapshotDelivery refused = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         refused.begun();
         refused.refused(refusal);
-        SnapshotDelivery broken = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
+        SnapshotDelivery broken = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         broken.begun();
         broken.failed(RESET);
-        bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0).failed(RESET);
+        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).failed(RESET);
         bench.settle();
 
         LaneStatus pipeline = bench.status(Lane.PIPELINE);
@@ -79,7 +79,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureOnceAndThePeerUnreachableWhenItFails() {
-        SnapshotDelivery delivery = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
 
         delivery.failed(RESET);
         delivery.failed(RESET);
@@ -97,7 +97,7 @@ class PeerSnapshotTest {
     void shouldReportThatThisMemberIsRemovedWhenThePeerSaysSo() {
         RemovedMemberException removed = new RemovedMemberException(MemberId.parse("2"), "removed");
 
-        bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0).refused(removed);
+        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0).refused(removed);
         bench.settle();
 
         assertThat(bench.raft.removals()).containsExactly(removed);
@@ -108,9 +108,9 @@ class PeerSnapshotTest {
     void shouldReportFailureAndNotThePeerWhenItIsPaused() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0))
                 .isInstanceOf(PeerUnreachableException.class)
-                .hasMessage("peer 2 is paused");
+                .hasMessage("cannot send snapshot to peer 2: it is paused");
 
         expectDropped(DropReason.PAUSED);
         assertThat(bench.raft.unreachable()).isEmpty();
@@ -120,9 +120,9 @@ class PeerSnapshotTest {
     void shouldReportFailureWhenThePeerIsRemoved() {
         bench.peer.close();
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0))
                 .isInstanceOf(PeerUnreachableException.class)
-                .hasMessage("peer 2 has been removed or closed");
+                .hasMessage("cannot send snapshot to peer 2: it has been removed or closed");
 
         expectDropped(DropReason.CLOSED);
     }
@@ -133,21 +133,21 @@ class PeerSnapshotTest {
                 .setContext(ByteString.copyFrom(new byte[1 << 10]))
                 .build();
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, large, 0, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, large, 0, 0))
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessage("the message of the snapshot to peer 2 has " + large.getSerializedSize()
-                        + " bytes without its data, above the limit of 1024");
+                .hasMessage("cannot send snapshot to peer 2: message of " + large.getSerializedSize()
+                        + " bytes (excluding data) exceeds the limit of 1024");
 
         expectDropped(DropReason.TOO_LARGE);
     }
 
     @Test
     void shouldReportFailureWhenTooManyAreUnderWay() {
-        bench.peer.sendingSnapshot(0, SNAPSHOT, Peer.MAX_SNAPSHOTS - 1, 0);
+        SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP - 1, 0);
 
-        assertThatThrownBy(() -> bench.peer.sendingSnapshot(0, SNAPSHOT, Peer.MAX_SNAPSHOTS, 0))
+        assertThatThrownBy(() -> SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, SnapshotDelivery.MAX_PER_GROUP, 0))
                 .isInstanceOf(PeerUnreachableException.class)
-                .hasMessage("8 snapshots are already being sent to peer 2, which is the limit");
+                .hasMessage("cannot send snapshot to peer 2: limit of 8 concurrent snapshots reached");
 
         expectDropped(DropReason.QUEUE_FULL);
     }
@@ -162,7 +162,7 @@ class PeerSnapshotTest {
 
     @Test
     void shouldReportFailureOnceWhenItEndsAfterThePeerWasRemoved() {
-        SnapshotDelivery delivery = bench.peer.sendingSnapshot(0, SNAPSHOT, 0, 0);
+        SnapshotDelivery delivery = SnapshotDelivery.begin(bench.peer, 0, SNAPSHOT, 0, 0);
         bench.peer.close();
 
         delivery.failed(RESET);
@@ -174,10 +174,10 @@ class PeerSnapshotTest {
 
     @Test
     void shouldCountWhatComes() {
-        bench.peer.acceptSnapshot(SNAPSHOT);
-        bench.peer.receivingSnapshot(0, 1, 1).taken(5000);
-        bench.peer.acceptSnapshot(SNAPSHOT);
-        bench.peer.receivingSnapshot(0, 1, 1).failed(100);
+        bench.peer.inbox().acceptPost(SNAPSHOT);
+        new SnapshotReceipt(bench.peer, 0, 1, 1).taken(5000);
+        bench.peer.inbox().acceptPost(SNAPSHOT);
+        new SnapshotReceipt(bench.peer, 0, 1, 1).failed(100);
 
         assertThat(bench.peer.status().received()).isEqualTo(2);
         assertThat(bench.metrics.count("snapshotBytes", Direction.INBOUND)).isEqualTo(5000);
@@ -188,7 +188,7 @@ class PeerSnapshotTest {
     void shouldTakeNoneWhenPaused() {
         bench.peer.setPaused(true);
 
-        assertThatThrownBy(() -> bench.peer.acceptSnapshot(SNAPSHOT))
+        assertThatThrownBy(() -> bench.peer.inbox().acceptPost(SNAPSHOT))
                 .isInstanceOf(PeerUnreachableException.class)
                 .hasMessage("peer 2 is paused");
 

@@ -179,8 +179,9 @@ class QuietStreamTest {
                     ? new MsgAppV2Encoder(TestMessages.REMOTE, TestMessages.LOCAL, FrameLimits.DEFAULT)
                     : new MessageEncoder();
             OutboundStream stream = bench.peer.writer(type).attach(sink, encoder, true, QUIET, StreamLimits.UNSTATED);
-            receiver = bench.peer.accept(
-                    type, new ScriptedInbound(), config.timers().streamTimeout(), DialNumber.NONE, QUIET);
+            receiver = bench.peer
+                    .inbound(type)
+                    .accept(new ScriptedInbound(), config.timers().streamTimeout(), DialNumber.NONE, QUIET);
             AckWriter.Output output = (bytes, completion) -> {
                 acks++;
                 if (!isSilent) {

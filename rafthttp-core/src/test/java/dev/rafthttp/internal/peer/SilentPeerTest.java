@@ -28,7 +28,7 @@ class SilentPeerTest {
     private StreamReceiver pull(PeerBench bench) {
         bench.peer.attach(StreamType.MESSAGE, sink, false);
         StreamReceiver receiver =
-                bench.peer.accept(StreamType.MESSAGE, new ScriptedInbound(closed::add), Duration.ofSeconds(5));
+                bench.peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(closed::add), Duration.ofSeconds(5));
         hear(bench, receiver);
         return receiver;
     }

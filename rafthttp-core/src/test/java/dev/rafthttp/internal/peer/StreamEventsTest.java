@@ -72,7 +72,7 @@ class StreamEventsTest {
     }
 
     private StreamReceiver accept() {
-        return peer.accept(StreamType.MESSAGE, new ScriptedInbound(), Duration.ofSeconds(3));
+        return peer.inbound(StreamType.MESSAGE).accept(new ScriptedInbound(), Duration.ofSeconds(3));
     }
 
     @Test
@@ -87,7 +87,7 @@ class StreamEventsTest {
             @Override
             public void close(Throwable cause) {}
         };
-        StreamReceiver receiver = peer.accept(StreamType.MESSAGE, connection, Duration.ofSeconds(3));
+        StreamReceiver receiver = peer.inbound(StreamType.MESSAGE).accept(connection, Duration.ofSeconds(3));
         ByteBuffer frames = PeerBench.frames(heartbeat(1));
 
         assertThat(receiver.receive(frames)).isFalse();

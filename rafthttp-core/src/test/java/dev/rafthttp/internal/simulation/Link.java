@@ -236,7 +236,8 @@ final class Link implements PeerListener {
     /** Whether all streams are open, and no message or snapshot waits. */
     boolean isIdle() {
         return Stream.of(StreamType.values())
-                        .allMatch(type -> peer.isAttached(type) && peer.hasStream(type, Direction.INBOUND))
+                        .allMatch(type ->
+                                peer.isAttached(type) && peer.inbound(type).isOpen())
                 && peer.status().lanes().values().stream().allMatch(lane -> lane.queuedMessages() == 0)
                 && peer.status().snapshots().isEmpty();
     }

@@ -197,7 +197,7 @@ final class Member implements RaftCallback {
         try {
             return peer == null
                     ? CompletableFuture.failedStage(new IOException("sender not found"))
-                    : peer.receivedPost(message);
+                    : peer.inbox().takePost(message);
         } catch (Exception paused) {
             return CompletableFuture.failedStage(paused);
         }

@@ -184,11 +184,11 @@ final class Network {
             outcome.begun();
             ReplayingProxy.Exchange exchange = new ReplayingProxy.Exchange(
                     client.nextRequest(),
-                    link.peer.incarnation(),
+                    link.peer.incarnation().get(),
                     (receiver, respond) -> receiver.takePost(client, message).whenComplete((taken, failure) -> {
                         link.acceptedPosts += failure == null ? 1 : 0;
                         respond.accept(() -> {
-                            link.peer.setIncarnation(receiver.instance);
+                            link.peer.incarnation().set(receiver.instance);
                             if (failure == null) {
                                 outcome.delivered();
                             } else {
@@ -376,7 +376,7 @@ final class Network {
                 });
             }
             far.send(() -> {
-                peer.setIncarnation(far.owner.instance);
+                peer.incarnation().set(far.owner.instance);
                 attach(agreed);
             });
             // A stream that has ended properly leaves its connection open for the last acknowledgement.
@@ -394,8 +394,8 @@ final class Network {
                     far.resume();
                 }
             };
-            StreamReceiver receiver =
-                    sender.accept(type, connection, far.owner.config.timers().streamTimeout(), dial, agreed);
+            StreamReceiver receiver = sender.inbound(type)
+                    .accept(connection, far.owner.config.timers().streamTimeout(), dial, agreed);
             AckWriter acks = receiver.acknowledgeTo(far::write, far.owner.config);
             far.onClose(receiver::close);
             receive(far, receiver, () -> {
@@ -497,7 +497,7 @@ final class Network {
                     send.accept(() -> {
                         if (batch.position() == Batch.Position.FIRST) {
                             receiver = server.instance;
-                            peer.setIncarnation(receiver);
+                            peer.incarnation().set(receiver);
                             outcome.negotiated(agreed);
                         }
 
@@ -512,11 +512,11 @@ final class Network {
                 }
             };
             Optional<Peer> from = Optional.ofNullable(server.peer(client.id));
-            from.flatMap(known -> known.batches(type, id))
+            from.flatMap(known -> known.inbound(type).batches(id))
                     .or(() -> from.filter(known -> batch.position() == Batch.Position.FIRST)
                             .map(known -> {
                                 agreed = negotiate(client, server);
-                                return known.acceptBatches(type, id, dial, agreed);
+                                return known.inbound(type).acceptBatches(id, dial, agreed);
                             }))
                     .ifPresentOrElse(
                             stream -> stream.receive(perhapsDamaged(batch), responder),
@@ -587,7 +587,7 @@ final class Network {
             }
             try {
                 StreamReceiver receiver =
-                        peer.accept(type, near(), client.config.timers().readTimeout());
+                        peer.inbound(type).accept(near(), client.config.timers().readTimeout());
                 receive(near(), receiver, () -> close(new EOFException("the peer ended the stream")));
                 receiver.begin();
                 opened(receiver::close);

@@ -201,7 +201,7 @@ class SnapshotUploadTest {
 
     @Test
     void shouldTakeASnapshotWhenEarlierProcessesOfItsSenderHaveAbandonedAllSlots() {
-        for (int index = 10; index < 10 + Peer.MAX_SNAPSHOTS; index++) {
+        for (int index = 10; index < 10 + SnapshotDelivery.MAX_PER_GROUP; index++) {
             receiver.uploads.handle(receiver.sender, new UploadRequest.Offer(0, 0, index, -1, false), response -> {});
         }
 

@@ -4,7 +4,6 @@ import static dev.rafthttp.internal.util.LogText.quoted;
 
 import dev.rafthttp.Checksums;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.Direction;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
@@ -246,9 +245,10 @@ final class ClusterGuard {
             Peer peer, ConnectionMetaData connection, CompletionStage<Void> over, Consumer<Throwable> close) {
         X509Certificate[] chain = ClientTrust.chainOf(connection);
         if (chain.length > 0) {
-            over.thenRun(peer.whileTrusted(() -> trust.refusal(connection)
-                    .or(() -> mismatch(peer.id(), peer.urls().urls(), chain))
-                    .ifPresent(why -> close.accept(new PeerUnreachableException(why)))));
+            over.thenRun(peer.trustChecks()
+                    .add(() -> trust.refusal(connection)
+                            .or(() -> mismatch(peer.id(), peer.urls().urls(), chain))
+                            .ifPresent(why -> close.accept(new PeerUnreachableException(why)))));
         }
     }
 
@@ -277,7 +277,7 @@ final class ClusterGuard {
 
     /** Rejects a request that carries messages while no Raft node is attached. */
     static void checkReceiving(Peer peer) throws RefusedException {
-        if (!peer.isReceiving()) {
+        if (!peer.inbox().isReceiving()) {
             throw new RefusedException(Refusal.NO_NODE, "no Raft node is attached");
         }
     }
@@ -290,10 +290,9 @@ final class ClusterGuard {
     }
 
     /** Refuses a sender while another process, which uses the same member ID, has the peer's streams. */
-    void checkNotDuplicate(Peer peer, StreamType type, Direction direction, HttpServletRequest request)
-            throws RefusedException {
+    void checkNotDuplicate(Peer peer, StreamType type, HttpServletRequest request) throws RefusedException {
         StreamOrigin origin = origin(request);
-        refuseRivalOf(peer, origin, peer.rivalOf(type, direction, origin));
+        refuseRivalOf(peer, origin, peer.duplicates().claimStream(type, origin));
     }
 
     private static StreamOrigin origin(HttpServletRequest request) {
@@ -375,7 +374,7 @@ final class ClusterGuard {
         Peer peer = registry.find(id).orElseThrow(() -> unknown(id));
         checkCertificate(id, peer.urls().urls(), request);
         StreamOrigin origin = origin(request);
-        refuseRivalOf(peer, origin, peer.rivalOfPost(origin));
+        refuseRivalOf(peer, origin, peer.duplicates().checkPost(origin));
         return peer;
     }
 
@@ -395,13 +394,13 @@ final class ClusterGuard {
     Peer checkMessage(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
         Peer sender = senderOf(m, named, request);
         checkChecksums(sender, new UploadHeaders(request::getHeader).hasChecksum());
-        return check(m, sender, sender.checkPost(m));
+        return check(m, sender, sender.inbox().checkPost(m));
     }
 
     /** Refuses a message that was posted with data, if it breaks a rule; otherwise as {@link #checkMessage}. */
     Peer checkSnapshot(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {
         Peer sender = senderOf(m, named, request);
-        return check(m, sender, sender.checkSnapshot(Envelope.NO_GROUP, m));
+        return check(m, sender, sender.inbox().checkSnapshot(Envelope.NO_GROUP, m));
     }
 
     private Peer senderOf(Message m, Optional<Peer> named, HttpServletRequest request) throws RefusedException {

@@ -191,7 +191,7 @@ final class MessagePost implements ContentReader.Sink {
         Peer peer = guard.checkMessage(message, sender, (HttpServletRequest) exchange.getRequest());
         Optional<PostForwarder> forwarder = environment.coupler().forwarder();
         if (forwarder.isPresent()) {
-            peer.acceptSnapshot(message);
+            peer.inbox().acceptPost(message);
             try {
                 return forwarder.get().forward(new Envelope(peer.id(), Envelope.NO_GROUP, message));
             } catch (IllegalArgumentException e) {
@@ -200,7 +200,7 @@ final class MessagePost implements ContentReader.Sink {
             }
         }
         try {
-            return peer.receivedPost(message);
+            return peer.inbox().takePost(message);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw refusal(message, e);

@@ -99,12 +99,12 @@ final class ServletStreamRequest implements StreamRequest {
         Extensions extensions = extensions();
         StreamReceiver receiver;
         try {
-            receiver = peer.accept(
-                    type,
-                    stream,
-                    environment.config().timers().streamTimeout(),
-                    DialNumber.of(core.getHeaders()::get),
-                    extensions);
+            receiver = peer.inbound(type)
+                    .accept(
+                            stream,
+                            environment.config().timers().streamTimeout(),
+                            DialNumber.of(core.getHeaders()::get),
+                            extensions);
         } catch (PeerUnreachableException removedMeanwhile) {
             refuse(guard.peerIsGone(removedMeanwhile));
             return;
@@ -130,7 +130,8 @@ final class ServletStreamRequest implements StreamRequest {
     private void acceptBatches(String id) {
         try {
             Extensions extensions = extensions();
-            BatchReceiver stream = peer.acceptBatches(type, id, DialNumber.of(core.getHeaders()::get), extensions);
+            BatchReceiver stream =
+                    peer.inbound(type).acceptBatches(id, DialNumber.of(core.getHeaders()::get), extensions);
             announce(peer, extensions, response());
             log("peer {} at {} opened its {} stream as a series of posts{}");
             stream.receive(

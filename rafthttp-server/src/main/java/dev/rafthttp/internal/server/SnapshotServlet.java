@@ -147,13 +147,13 @@ final class SnapshotServlet extends HttpServlet {
     private CompletionStage<Void> store(
             Envelope snapshot, SnapshotBody body, Peer peer, Optional<Peer> sender, HttpServletRequest request)
             throws RefusedException {
-        int epoch = peer.receiveEpoch();
+        int epoch = peer.inbox().epoch();
         StagedSnapshot staged = uploads.orElseThrow().stage();
         try {
             write(body, snapshot.peer(), staged);
             // The sender may have been removed, or have moved, while its data arrived.
             guard.checkSnapshot(snapshot.message(), sender, request);
-            if (peer.receiveEpoch() != epoch) {
+            if (peer.inbox().epoch() != epoch) {
                 throw new RefusedException(Refusal.NODE_DETACHED, "the snapshot was sent to its previous process");
             }
             return staged.deliver(snapshot, false).whenComplete((done, failure) -> staged.discard());
@@ -186,9 +186,9 @@ final class SnapshotServlet extends HttpServlet {
                 message.getSnapshot().getMetadata().getIndex(),
                 Long.toHexString(message.getFrom()));
         try {
-            peer.acceptSnapshot(message);
+            peer.inbox().acceptPost(message);
             SnapshotMetadata metadata = message.getSnapshot().getMetadata();
-            return peer.receivingSnapshot(Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
+            return new SnapshotReceipt(peer, Envelope.NO_GROUP, metadata.getTerm(), metadata.getIndex());
         } catch (PeerUnreachableException paused) {
             throw notProcessed(paused);
         }

@@ -85,7 +85,7 @@ final class StreamServlet extends HttpServlet {
             if (batch != null && continues(peer, spec.type, batch, request, response)) {
                 return;
             }
-            guard.checkNotDuplicate(peer, spec.type, spec.direction, request);
+            guard.checkNotDuplicate(peer, spec.type, request);
             Extensions extensions =
                     ServletStreamRequest.extensions(config, ServletContextRequest.getServletContextRequest(request));
             guard.checkChecksums(peer, extensions.hasChecksums());
@@ -114,7 +114,7 @@ final class StreamServlet extends HttpServlet {
             HttpServletRequest request,
             HttpServletResponse response)
             throws RefusedException {
-        Optional<BatchReceiver> stream = peer.batches(type, batch.id());
+        Optional<BatchReceiver> stream = peer.inbound(type).batches(batch.id());
         if (stream.isPresent()) {
             if (batch.position() == Batch.Position.FIRST) {
                 ServletStreamRequest.announce(peer, stream.get().extensions(), response);

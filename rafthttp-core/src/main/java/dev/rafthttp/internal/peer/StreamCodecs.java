@@ -1,0 +1,49 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.codec.AbstractFrameDecoder;
+import dev.rafthttp.internal.codec.BlockDecoder;
+import dev.rafthttp.internal.codec.FrameDecoder;
+import dev.rafthttp.internal.codec.FrameEncoder;
+import dev.rafthttp.internal.codec.FrameLimits;
+import dev.rafthttp.internal.codec.GroupDecoder;
+import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MessageDecoder;
+import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.codec.MsgAppV2Decoder;
+import dev.rafthttp.internal.codec.MsgAppV2Encoder;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.stats.PeerStats;
+
+/** Creates the encoder or decoder for a new stream. */
+final class StreamCodecs {
+    private StreamCodecs() {}
+
+    static FrameEncoder encoder(TransportConfig config, MemberId peer, StreamType type, StreamLimits peerLimits) {
+        int maxBytes = Math.min(config.limits().messageBytes(), peerLimits.maxMessageBytes());
+        return type == StreamType.MSGAPP
+                ? new MsgAppV2Encoder(config.memberId().value(), peer.value(), new FrameLimits(maxBytes))
+                : new MessageEncoder();
+    }
+
+    static FrameDecoder decoder(
+            TransportConfig config, PeerStats stats, StreamType type, Extensions extensions, MemoryBudget budget) {
+        FrameLimits limits = new FrameLimits(config.limits().messageBytes());
+        AbstractFrameDecoder messages = type == StreamType.MSGAPP
+                ? new MsgAppV2Decoder(config.memberId().value(), stats.peer().value(), limits, budget)
+                : new MessageDecoder(limits, budget);
+        FrameDecoder frames = extensions.hasGroups()
+                ? new GroupDecoder(
+                        messages, stats.peer(), StreamLimits.of(config, budget).groupSlots())
+                : messages;
+        return extensions.hasBlocks()
+                ? new BlockDecoder(
+                        frames,
+                        extensions.hasChecksums(),
+                        extensions.compression(),
+                        budget,
+                        () -> stats.checksumMismatch(type.lane()))
+                : frames;
+    }
+}

@@ -1,0 +1,21 @@
+package dev.rafthttp.internal.peer;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Certificate checks for the streams that a peer has dialed. Each closes its stream if it is no longer trusted. Thread-safe. */
+public final class TrustChecks {
+    private final Set<Runnable> checks = ConcurrentHashMap.newKeySet();
+
+    /** Registers a check and runs it. The returned task unregisters it. */
+    public Runnable add(Runnable check) {
+        checks.add(check);
+        check.run();
+        return () -> checks.remove(check);
+    }
+
+    /** Call when the peer's URLs, its name or the TLS files may have changed. */
+    public void runAll() {
+        checks.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,124 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.config.Timers;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.stats.PeerStats;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+
+/**
+ * A peer's only timer. It drives the link heartbeats, acknowledgements and timeouts of the streams, and reports the peer as
+ * unreachable when all its streams are silent, well before they time out.
+ *
+ * <p>The peer's mailbox owns the state, except where noted.
+ */
+final class Watchdog {
+    private static final int TICKS_PER_INTERVAL = 5;
+
+    /** After this many consecutive late ticks, timeouts apply again. Otherwise a slow machine would never close a dead stream. */
+    private static final int MAX_LATE_TICKS = 10;
+
+    private static final long NO_STREAM = Long.MAX_VALUE;
+
+    private enum State {
+        RESPONSIVE,
+        /** Reported to Raft, but still active in the status. */
+        SUSPECT,
+        UNRESPONSIVE
+    }
+
+    private final PeerEnvironment environment;
+    private final Peer peer;
+    private final long periodNanos;
+    private final long readTimeoutNanos;
+
+    private Cancellable timer = Cancellable.NONE;
+    private State state = State.RESPONSIVE;
+
+    // Owned by the timer thread.
+    private long lastTickNanos;
+    private int lateTicks;
+
+    Watchdog(PeerEnvironment environment, Peer peer) {
+        this.environment = environment;
+        this.peer = peer;
+        this.periodNanos = periodNanos(environment.config());
+        this.readTimeoutNanos = environment.config().timers().readTimeout().toNanos();
+    }
+
+    /** Returns the tick period, which bounds how late a link heartbeat, an acknowledgement or a timeout can be. */
+    static long periodNanos(TransportConfig config) {
+        Timers timers = config.timers();
+        long shortest = Math.min(
+                timers.linkHeartbeatInterval().toNanos(), timers.readTimeout().toNanos());
+        return Math.min(shortest / TICKS_PER_INTERVAL, timers.ackInterval().toNanos());
+    }
+
+    void start() {
+        if (!peer.isClosed()) {
+            lastTickNanos = environment.scheduler().nanoTime();
+            timer = environment.scheduler().repeat(this::tick, periodNanos, periodNanos);
+        }
+    }
+
+    void stop() {
+        timer.cancel();
+    }
+
+    private void tick() {
+        long now = environment.scheduler().nanoTime();
+        // A late tick means that this process was paused. The peer's bytes may be waiting in the socket, so nothing
+        // times out yet.
+        lateTicks = now - lastTickNanos > 2 * periodNanos ? lateTicks + 1 : 0;
+        lastTickNanos = now;
+        boolean mayTimeOut = lateTicks == 0 || lateTicks > MAX_LATE_TICKS;
+        InboundLane msgApp = peer.inbound(StreamType.MSGAPP);
+        InboundLane message = peer.inbound(StreamType.MESSAGE);
+        long inboundSilence = Math.min(msgApp.silenceNanos(now), message.silenceNanos(now));
+        boolean isPeerSending = inboundSilence < readTimeoutNanos;
+
+        peer.writer(StreamType.MESSAGE).tick(now, mayTimeOut, isPeerSending);
+        peer.mailbox().execute(() -> {
+            checkSilence(peer.dialect() == Dialect.PUSH ? ackSilenceNanos(now) : inboundSilence, mayTimeOut);
+            msgApp.tick(now, mayTimeOut);
+            message.tick(now, mayTimeOut);
+            peer.stats().evaluate();
+        });
+        // Last, because this thread may end up writing entries.
+        peer.writer(StreamType.MSGAPP).tick(now, mayTimeOut, isPeerSending);
+    }
+
+    private long ackSilenceNanos(long now) {
+        StreamWriter msgApp = peer.writer(StreamType.MSGAPP);
+        long message = peer.writer(StreamType.MESSAGE).silenceNanos(now);
+        return message == NO_STREAM ? msgApp.unusualSilenceNanos(now) : Math.min(message, msgApp.silenceNanos(now));
+    }
+
+    private void checkSilence(long silenceNanos, boolean mayTimeOut) {
+        if (silenceNanos == NO_STREAM) {
+            // Already reported when the streams closed.
+            return;
+        }
+        PeerStats stats = peer.stats();
+        long suspectNanos = stats.detector().reportNanos(peer.dialect());
+        if (silenceNanos < suspectNanos) {
+            if (state != State.RESPONSIVE) {
+                state = State.RESPONSIVE;
+                stats.responsive();
+            }
+            return;
+        }
+        if (mayTimeOut && state == State.RESPONSIVE) {
+            state = State.SUSPECT;
+            stats.silent();
+        }
+        // In etcd's dialect, one missed link heartbeat is enough for a report. The status changes after the second.
+        long unresponsiveNanos =
+                peer.dialect() == Dialect.PUSH ? suspectNanos : Math.min(2 * suspectNanos, readTimeoutNanos / 10 * 9);
+        if (mayTimeOut && state == State.SUSPECT && silenceNanos >= unresponsiveNanos) {
+            state = State.UNRESPONSIVE;
+            stats.unresponsive(silenceNanos);
+        }
+    }
+}
