@@ -3,7 +3,7 @@
 use std::error::Error as AnyError;
 use std::fs;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -11,79 +11,32 @@ use http_body_util::{BodyExt, Empty, Full};
 use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HOST};
-use hyper::{Method, Request, Uri};
+use hyper::{Method, Request};
 use hyper_util::rt::TokioIo;
 use serde_json::Value;
-use socket2::SockRef;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use crate::config::Config;
+use crate::dialer::{BUFFER_BYTES, Dialer};
 use crate::error::Error;
 
 /// The size of a write. Small messages are batched up to it.
 pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
-/// Limits the buffers of the socket and of hyper, in which a heartbeat cannot overtake entries. Linux would allow megabytes.
-const BUFFER_BYTES: usize = 128 << 10;
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
 /// An error has one line, and the status of many peers a few hundred KiB.
 const MAX_TEXT_BYTES: usize = 16 << 20;
 
 pub(crate) struct Api {
-    address: Address,
-    /// The header Host.
-    host: String,
+    dialer: Dialer,
     token_file: Option<PathBuf>,
 }
 
-enum Address {
-    Tcp(String),
-    #[cfg(unix)]
-    Unix(PathBuf),
-    #[cfg(feature = "tls")]
-    Tls {
-        address: String,
-        name: String,
-        ca_file: PathBuf,
-    },
-}
-
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
-
 impl Api {
     pub fn new(config: &Config) -> Result<Api, Error> {
-        let token_file = config.token_file.clone();
-        #[cfg(unix)]
-        if let Some(path) = config.url.strip_prefix("unix:").filter(|path| path.starts_with('/')) {
-            return Ok(Api { address: Address::Unix(path.into()), host: "localhost".into(), token_file });
-        }
-        let url = config.url.trim_end_matches('/').parse::<Uri>().ok();
-        let (scheme, host) = match url.as_ref().map(|url| (url.scheme_str(), url.authority(), url.path())) {
-            Some((Some(scheme @ ("http" | "https")), Some(host), "/")) => (scheme, host),
-            _ => {
-                let form = "expected http(s)://HOST:PORT or unix:/PATH";
-                return Err(Error::Config(format!("the sidecar's URL is {:?}: {form}", config.url)));
-            }
-        };
-        let port = host.port_u16().unwrap_or(if scheme == "https" { 443 } else { 80 });
-        let tcp = format!("{}:{port}", host.host());
-        let address = if scheme == "https" { secure(tcp, host.host(), config)? } else { Address::Tcp(tcp) };
-        Ok(Api { address, host: host.to_string(), token_file })
-    }
-
-    async fn dial(&self) -> Result<Box<dyn Stream>, Error> {
-        Ok(match &self.address {
-            Address::Tcp(address) => Box::new(tcp(address).await?),
-            #[cfg(unix)]
-            Address::Unix(path) => Box::new(tokio::net::UnixStream::connect(path).await?),
-            #[cfg(feature = "tls")]
-            Address::Tls { address, name, ca_file } => Box::new(tls::secure(tcp(address).await?, name, ca_file).await?),
-        })
+        Ok(Api { dialer: Dialer::new(config)?, token_file: config.token_file.clone() })
     }
 
     /// Makes a request. A response that refuses it is an error.
@@ -98,16 +51,17 @@ impl Api {
         B: Body<Data = Bytes> + Send + 'static,
         B::Error: Into<Box<dyn AnyError + Send + Sync>>,
     {
-        let mut request = Request::builder().method(method).uri(path).header(HOST, &self.host);
+        let mut request = Request::builder().method(method).uri(path).header(HOST, &self.dialer.host);
         for &(name, value) in headers {
             request = request.header(name, value);
         }
         if let Some(file) = &self.token_file {
-            let token = fs::read_to_string(file).map_err(|reason| failed_file("token", file, &reason))?;
+            let token = fs::read_to_string(file)
+                .map_err(|reason| io::Error::other(format!("cannot read token file {}: {reason}", file.display())))?;
             request = request.header(AUTHORIZATION, format!("Bearer {}", token.trim()));
         }
         let request = request.body(body).map_err(io::Error::other)?;
-        let stream = timeout(DIAL_TIMEOUT, self.dial()).await.map_err(io::Error::from)??;
+        let stream = timeout(DIAL_TIMEOUT, self.dialer.dial()).await.map_err(io::Error::from)??;
         let (mut sender, connection) = http1::Builder::new()
             .max_buf_size(BUFFER_BYTES)
             .handshake(TokioIo::new(stream))
@@ -150,18 +104,6 @@ pub(crate) fn snapshot_path(group: u64, term: u64, index: u64) -> String {
         0 => format!("/v1/snapshots/{term}-{index}"),
         _ => format!("/v1/snapshots/{group}-{term}-{index}"),
     }
-}
-
-async fn tcp(address: &str) -> io::Result<TcpStream> {
-    let stream = TcpStream::connect(address).await?;
-    // While nobody listens at a local port, the kernel may choose it as the source, and TCP connects it to itself.
-    if stream.local_addr()? == stream.peer_addr()? {
-        return Err(io::ErrorKind::ConnectionRefused.into());
-    }
-    stream.set_nodelay(true)?;
-    SockRef::from(&stream).set_recv_buffer_size(BUFFER_BYTES)?;
-    SockRef::from(&stream).set_send_buffer_size(BUFFER_BYTES)?;
-    Ok(stream)
 }
 
 /// Ends when it is dropped.
@@ -241,57 +183,4 @@ fn with_causes(error: hyper::Error) -> io::Error {
         source = error.source();
     }
     io::Error::other(text)
-}
-
-fn failed_file(what: &str, file: &Path, reason: &dyn AnyError) -> io::Error {
-    io::Error::other(format!("cannot use the {what} in {}: {reason}", file.display()))
-}
-
-#[cfg(not(feature = "tls"))]
-fn secure(_: String, _: &str, config: &Config) -> Result<Address, Error> {
-    Err(Error::Config(format!("the sidecar's URL is {:?}: https needs the feature tls of this crate", config.url)))
-}
-
-#[cfg(feature = "tls")]
-fn secure(address: String, host: &str, config: &Config) -> Result<Address, Error> {
-    let name = host.trim_matches(['[', ']']).to_string();
-    match config.ca_file.clone() {
-        Some(ca_file) => Ok(Address::Tls { address, name, ca_file }),
-        None => Err(Error::Config(format!("the sidecar's URL is {:?}: https needs a ca_file", config.url))),
-    }
-}
-
-#[cfg(feature = "tls")]
-mod tls {
-    use std::io;
-    use std::path::Path;
-    use std::sync::Arc;
-
-    use tokio::net::TcpStream;
-    use tokio_rustls::TlsConnector;
-    use tokio_rustls::client::TlsStream;
-    use tokio_rustls::rustls::pki_types::pem::PemObject;
-    use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
-    use tokio_rustls::rustls::{ClientConfig, RootCertStore};
-
-    use super::failed_file;
-
-    pub async fn secure(stream: TcpStream, name: &str, ca_file: &Path) -> io::Result<TlsStream<TcpStream>> {
-        let failed = |reason: &dyn std::error::Error| failed_file("CA", ca_file, reason);
-        let mut trusted = RootCertStore::empty();
-        for certificate in CertificateDer::pem_file_iter(ca_file).map_err(|reason| failed(&reason))? {
-            let certificate = certificate.map_err(|reason| failed(&reason))?;
-            trusted.add(certificate).map_err(|reason| failed(&reason))?;
-        }
-        // It has no key exchange that withstands quantum computers. Neither has the sidecar's JVM.
-        #[allow(deprecated)]
-        let provider = tokio_rustls::rustls::crypto::ring::default_provider();
-        let config = ClientConfig::builder_with_provider(Arc::new(provider))
-            .with_safe_default_protocol_versions()
-            .map_err(io::Error::other)?
-            .with_root_certificates(trusted)
-            .with_no_client_auth();
-        let name = ServerName::try_from(name.to_string()).map_err(io::Error::other)?;
-        TlsConnector::from(Arc::new(config)).connect(name, stream).await
-    }
 }

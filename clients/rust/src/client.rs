@@ -1,21 +1,21 @@
 //! The node's side of the client.
 
-use std::collections::HashMap;
+use std::io::{self, Read};
 use std::sync::mpsc::Receiver;
-use std::sync::{Arc, Mutex, Once};
+use std::sync::{Arc, Once};
 use std::thread;
 
 use raft::eraftpb::Message;
 use raft::{INVALID_ID, RawNode, Storage};
 use slog::{debug, warn};
-use tokio::runtime::{Builder, Handle};
-use tokio::sync::Semaphore;
+use tokio::runtime::Builder;
 use tokio::task::AbortHandle;
 
 use crate::config::Config;
-use crate::envelope::{Arrivals, Envelope};
+use crate::envelope::{Address, Arrivals, Envelope};
 use crate::error::{Error, Stop};
 use crate::session::Shared;
+use crate::snapshot::Snapshots;
 
 /// Sends a node's messages, and queues those of its peers until the node takes them.
 ///
@@ -24,9 +24,7 @@ use crate::session::Shared;
 /// 100 ms to 1 s. All methods may be called from any thread.
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
-    pub(crate) runtime: Handle,
-    /// Limits the concurrent uploads of separate snapshot data to each member.
-    pub(crate) uploads: Mutex<HashMap<u64, Arc<Semaphore>>>,
+    snapshots: Snapshots,
     sessions: AbortHandle,
     group_warning: Once,
 }
@@ -40,9 +38,8 @@ impl Client {
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let sessions = runtime.spawn(shared.clone().run());
         let client = Client {
+            snapshots: Snapshots::new(shared.clone(), runtime.handle().clone()),
             shared,
-            runtime: runtime.handle().clone(),
-            uploads: Mutex::default(),
             sessions: sessions.abort_handle(),
             group_warning: Once::new(),
         };
@@ -123,6 +120,70 @@ impl Client {
         removed: impl IntoIterator<Item = u64>,
     ) -> Receiver<Result<(), Error>> {
         self.shared.peers.set(peers.into_iter().collect(), removed.into_iter().collect())
+    }
+
+    /// Sends a MsgSnapshot with separate data, which need not fit in memory.
+    ///
+    /// Blocks until the sidecar has read all the data. The node receives exactly one snapshot
+    /// report, even if the upload fails. Do not call this from the node's thread or an async task.
+    pub fn send_snapshot(&self, message: &Message, data: impl Read) -> Result<(), Error> {
+        self.snapshots.send(Address::new(0, 0, message.to), message, data)
+    }
+
+    /// Like [`send_snapshot`](Client::send_snapshot), but for a group.
+    ///
+    /// At most eight uploads per member run concurrently. Further calls wait in FIFO order.
+    pub fn send_group_snapshot(&self, snapshot: &Envelope, data: impl Read) -> Result<(), Error> {
+        let to = Address::new(snapshot.member, snapshot.group, snapshot.message.to);
+        self.snapshots.send(to, &snapshot.message, data)
+    }
+
+    /// Like [`send_snapshot`](Client::send_snapshot), but the sidecar reads the data from a file in
+    /// its `--snapshot-source-dir`.
+    ///
+    /// `name` must be a plain file name. Blocks until the sidecar has opened the file, which may
+    /// then be deleted but must not be modified.
+    pub fn send_snapshot_file(&self, message: &Message, name: &str) -> Result<(), Error> {
+        self.snapshots.send_file(Address::new(0, 0, message.to), message, name)
+    }
+
+    /// Like [`send_snapshot_file`](Client::send_snapshot_file), but for a group. Retries while the
+    /// sidecar has too many snapshot files open.
+    pub fn send_group_snapshot_file(&self, snapshot: &Envelope, name: &str) -> Result<(), Error> {
+        let to = Address::new(snapshot.member, snapshot.group, snapshot.message.to);
+        self.snapshots.send_file_with_retry(to, &snapshot.message, name)
+    }
+
+    /// Limits the combined rate of all outbound snapshots until the sidecar restarts.
+    ///
+    /// The rate must be at least 32 KiB/s, or 0 for no limit. Do not call this from an async task.
+    pub fn set_snapshot_rate(&self, bytes_per_second: u64) -> Result<(), Error> {
+        self.snapshots.set_rate(bytes_per_second)
+    }
+
+    /// Passes a snapshot's separate data to `read`, then deletes the data from the sidecar.
+    ///
+    /// Call this once for each `SeparateSnapshot`, with the `term` and `index` from the snapshot
+    /// metadata. If `read` fails, the sidecar keeps the data and the call can be retried. Do not
+    /// call this from an async task.
+    pub fn receive_snapshot<T>(
+        &self,
+        term: u64,
+        index: u64,
+        read: impl FnOnce(&mut dyn Read) -> io::Result<T>,
+    ) -> Result<T, Error> {
+        self.snapshots.receive(0, term, index, read)
+    }
+
+    /// Like [`receive_snapshot`](Client::receive_snapshot), but for a group.
+    pub fn receive_group_snapshot<T>(
+        &self,
+        group: u64,
+        term: u64,
+        index: u64,
+        read: impl FnOnce(&mut dyn Read) -> io::Result<T>,
+    ) -> Result<T, Error> {
+        self.snapshots.receive(group, term, index, read)
     }
 
     /// The number of outgoing messages that the client has dropped.

@@ -10,7 +10,7 @@ use raft::eraftpb::Message;
 /// Inside a group, the message's `from` and `to` are replica IDs, which need not be member IDs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Envelope {
-    /// 1 or more. With 0 the message belongs to no group, as one of [`Client::send`](crate::Client::send), and `member` is not used.
+    /// 1 or more. With 0 the message belongs to no group, as one of `Client::send`, and `member` is not used.
     pub group: u64,
     /// The addressee when sending, and the authenticated sender when receiving.
     pub member: u64,
@@ -52,7 +52,7 @@ pub struct Arrivals {
 
 /// A received MsgSnapshot whose data is stored at the sidecar.
 ///
-/// Read the data with [`Client::receive_group_snapshot`](crate::Client::receive_group_snapshot), then step the message.
+/// Read the data with `Client::receive_group_snapshot`, then step the message.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct SeparateSnapshot {

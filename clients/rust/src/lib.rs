@@ -41,6 +41,7 @@
 mod api;
 mod client;
 mod config;
+mod dialer;
 mod envelope;
 mod error;
 mod events;
@@ -57,6 +58,8 @@ mod snapshot;
 #[cfg(all(test, unix))]
 mod tests;
 mod throttled_log;
+#[cfg(feature = "tls")]
+mod tls;
 
 pub use crate::client::Client;
 pub use crate::config::Config;

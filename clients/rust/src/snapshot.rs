@@ -1,10 +1,11 @@
 //! Separate snapshot data, for a state that does not fit in the node's memory.
 
+use std::collections::HashMap;
 use std::error::Error as AnyError;
 use std::future::Future;
 use std::io::{self, Read};
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use std::thread;
 use std::time::Duration;
@@ -15,12 +16,12 @@ use hyper::Method;
 use hyper::body::{Body, Frame};
 use raft::eraftpb::{Message, MessageType};
 use serde_json::json;
+use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::timeout;
 
 use crate::api::{CHUNK_BYTES, snapshot_path};
-use crate::client::Client;
-use crate::envelope::{Address, Envelope};
+use crate::envelope::Address;
 use crate::error::Error;
 use crate::frame;
 use crate::session::Shared;
@@ -38,37 +39,30 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 /// Pieces on their way between two threads. An empty one is the end. Without it, the other side has failed.
 type Chunk = io::Result<Bytes>;
 
-impl Client {
-    /// Sends a MsgSnapshot with separate data, which need not fit in memory.
-    ///
-    /// It returns when the sidecar has read the whole snapshot data. Whatever happens, the
-    /// node gets exactly one report of how the snapshot has ended. Do not call it on the node's thread, nor on one that runs
-    /// asynchronous tasks.
-    pub fn send_snapshot(&self, message: &Message, data: impl Read) -> Result<(), Error> {
-        self.send_in_turn(Address::new(0, 0, message.to), message, |frame| self.post(SNAPSHOTS.into(), frame, data))
+/// Runs blocking snapshot requests on the client's runtime.
+pub(crate) struct Snapshots {
+    shared: Arc<Shared>,
+    runtime: Handle,
+    /// Limits the concurrent uploads to each member.
+    uploads: Mutex<HashMap<u64, Arc<Semaphore>>>,
+}
+
+impl Snapshots {
+    pub fn new(shared: Arc<Shared>, runtime: Handle) -> Snapshots {
+        Snapshots { shared, runtime, uploads: Mutex::default() }
     }
 
-    /// As [`send_snapshot`](Client::send_snapshot), in a group.
-    ///
-    /// Any number of threads may call it: eight snapshots to a member are posted at a time, and the other calls wait in their order.
-    pub fn send_group_snapshot(&self, snapshot: &Envelope, data: impl Read) -> Result<(), Error> {
-        let to = Address::new(snapshot.member, snapshot.group, snapshot.message.to);
-        self.send_in_turn(to, &snapshot.message, |frame| self.post(SNAPSHOTS.into(), frame, data))
+    pub fn send(&self, to: Address, message: &Message, data: impl Read) -> Result<(), Error> {
+        self.send_in_turn(to, message, |frame| self.post(SNAPSHOTS.into(), frame, data))
     }
 
-    /// As [`send_snapshot`](Client::send_snapshot), with data that the sidecar reads from a file in its `--snapshot-source-dir`.
-    ///
-    /// The name has no folder. It returns when the sidecar has opened the file, which may then be deleted, but not changed.
-    pub fn send_snapshot_file(&self, message: &Message, name: &str) -> Result<(), Error> {
-        self.send_in_turn(Address::new(0, 0, message.to), message, |frame| {
-            self.post(file_path(name), frame, io::empty())
-        })
+    pub fn send_file(&self, to: Address, message: &Message, name: &str) -> Result<(), Error> {
+        self.send_in_turn(to, message, |frame| self.post(file_path(name), frame, io::empty()))
     }
 
-    /// As [`send_snapshot_file`](Client::send_snapshot_file), in a group. It waits while the sidecar has too many such files open.
-    pub fn send_group_snapshot_file(&self, snapshot: &Envelope, name: &str) -> Result<(), Error> {
-        let to = Address::new(snapshot.member, snapshot.group, snapshot.message.to);
-        self.send_in_turn(to, &snapshot.message, |frame| {
+    /// Like `send_file`, but retries while the sidecar responds with 503.
+    pub fn send_file_with_retry(&self, to: Address, message: &Message, name: &str) -> Result<(), Error> {
+        self.send_in_turn(to, message, |frame| {
             loop {
                 match self.post(file_path(name), frame.clone(), io::empty()) {
                     Err(Error::Refused { status: 503, .. }) => thread::sleep(BUSY_PAUSE),
@@ -78,10 +72,7 @@ impl Client {
         })
     }
 
-    /// Limits the bytes per second of all snapshots that the sidecar sends, until it is restarted.
-    ///
-    /// The limit is 32 KiB or more, or 0 for none. Do not call it on a thread that runs asynchronous tasks.
-    pub fn set_snapshot_rate(&self, bytes_per_second: u64) -> Result<(), Error> {
+    pub fn set_rate(&self, bytes_per_second: u64) -> Result<(), Error> {
         let json = json!({ "bytesPerSecond": bytes_per_second }).to_string();
         wait(
             self.spawn(|shared| async move { shared.api.ask(Method::PUT, "/v1/snapshot-rate", &json).await.map(drop) }),
@@ -129,21 +120,7 @@ impl Client {
         response
     }
 
-    /// Gives `take` the snapshot data that came with a MsgSnapshot, and then deletes it from the sidecar.
-    ///
-    /// Call it once for each [`SeparateSnapshot`](crate::SeparateSnapshot). `term` and `index` are those of the snapshot's metadata. If
-    /// `take` fails, the snapshot data stays, and can be received again. Do not call it on a thread that runs asynchronous tasks.
-    pub fn receive_snapshot<T>(
-        &self,
-        term: u64,
-        index: u64,
-        take: impl FnOnce(&mut dyn Read) -> io::Result<T>,
-    ) -> Result<T, Error> {
-        self.receive_group_snapshot(0, term, index, take)
-    }
-
-    /// As [`receive_snapshot`](Client::receive_snapshot), in a group.
-    pub fn receive_group_snapshot<T>(
+    pub fn receive<T>(
         &self,
         group: u64,
         term: u64,

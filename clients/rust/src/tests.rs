@@ -529,10 +529,11 @@ fn full(kind: MessageType, index: u64) -> Message {
 
 /// Waits until both nodes are attached, and the streams from member 1 to member 2 are open.
 fn await_streams(sender: &Tested, receiver: &Tested) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let shared = &sender.client.shared;
-        let status = sender.client.runtime.block_on(shared.api.ask(hyper::Method::GET, "/v1/status", ""));
+        let status = runtime.block_on(shared.api.ask(hyper::Method::GET, "/v1/status", ""));
         let status = status.and_then(|json| crate::events::parse(&json)).unwrap_or_default();
         let lanes = &status["peers"][0]["lanes"];
         let is_connected = [sender, receiver].iter().all(|each| *each.client.shared.is_connected.borrow());
