@@ -16,12 +16,13 @@ import (
 )
 
 const (
-	// PUT /v1/peers waits for the disk. Giving up early would only queue more requests behind it.
+	// PUT /v1/peers blocks on a disk write, so a short timeout would only queue more requests behind it.
 	callTimeout = time.Minute
 	dialTimeout = 5 * time.Second
-	// An error response is one line.
+	// Error responses are a single line.
 	maxErrorBytes = 4 << 10
-	// Linux would grow socket buffers to megabytes, and heartbeats cannot overtake what is already in them.
+	// Linux would grow socket buffers to several megabytes, and heartbeats cannot overtake data that is already
+	// buffered.
 	socketBufferBytes = 128 << 10
 )
 
@@ -41,7 +42,7 @@ func hasStatus(err error, statuses ...int) bool {
 	return errors.As(err, &rejected) && slices.Contains(statuses, rejected.Status)
 }
 
-// api makes requests to the sidecar.
+// api is the HTTP client for the sidecar's API.
 type api struct {
 	base  string
 	token func() (string, error)
@@ -49,7 +50,7 @@ type api struct {
 }
 
 func newAPI(config Config) (*api, error) {
-	// No proxy: the sidecar is beside the node.
+	// Bypass any HTTP proxy, because the sidecar runs next to the node.
 	transport := &http.Transport{TLSClientConfig: config.TLS, WriteBufferSize: bufferBytes, ReadBufferSize: bufferBytes}
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	dial := dialer.DialContext
@@ -80,7 +81,7 @@ func newAPI(config Config) (*api, error) {
 	return &api{base: base, token: config.Token, http: &http.Client{Transport: transport}}, nil
 }
 
-// do makes a request. An error response becomes a StatusError.
+// do sends a request. It returns a StatusError for an error response.
 func (a *api) do(ctx context.Context, method, path string, body io.Reader, headers ...string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, method, a.base+path, body)
 	if err != nil {
@@ -112,7 +113,7 @@ func (a *api) do(ctx context.Context, method, path string, body io.Reader, heade
 	return nil, &StatusError{Status: response.StatusCode, Text: document.Error}
 }
 
-// call makes a short JSON request, and decodes the response unless into is nil.
+// call sends a short JSON request and decodes the response into result, if result is not nil.
 func (a *api) call(ctx context.Context, method, path string, document, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

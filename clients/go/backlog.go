@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// The limit for one backlog equals the sidecar's for one peer.
+	// Matches the sidecar's per-peer queue limit.
 	maxBacklogMessages = 4096
 	// Added to the size of each message, so that a byte limit also bounds small messages.
 	overheadBytes = 128
@@ -14,17 +14,17 @@ const (
 
 type sized interface{ size() int }
 
-// A backlog holds the waiting messages of one key, oldest first.
+// A backlog holds the queued messages for one key, oldest first.
 type backlog[K comparable, T sized] struct {
 	key      K
 	messages []T
 	bytes    int
-	// The bytes that the send queue may still write in this backlog's turn.
+	// The deficit round robin counter: the bytes that this backlog may still write in its turn.
 	deficit int
 }
 
-// A pool is a set of backlogs that share a byte limit. One backlog may use half of it. The owner provides the locking, and
-// deletes a backlog from byKey when it finds it empty.
+// A pool is a set of backlogs that share a byte limit. One backlog may use up to half of the limit. The owner is
+// responsible for locking and for deleting empty backlogs from byKey.
 type pool[K comparable, T sized] struct {
 	limit, bytes int
 	byKey        map[K]*backlog[K, T]
@@ -34,13 +34,14 @@ func newPool[K comparable, T sized](limit int) pool[K, T] {
 	return pool[K, T]{limit: limit, byKey: map[K]*backlog[K, T]{}}
 }
 
-// weight is capped so that an empty backlog accepts a message of any size. The pool holds at most two such messages.
+// weight returns the size that counts against the limit. It is capped so that an empty backlog accepts a message of any
+// size. The pool holds at most two such messages.
 func (p *pool[K, T]) weight(message T) int {
 	return min(message.size()+overheadBytes, p.limit/2)
 }
 
-// add returns the backlog if it is new, and the dropped messages: the given one if its backlog is full, or messages of the
-// longest backlogs if the pool is full.
+// add enqueues a message. It returns the backlog if one was created, and any dropped messages: the new message if its
+// backlog is full, or messages from the longest backlogs if the pool is full.
 func (p *pool[K, T]) add(key K, message T) (created *backlog[K, T], dropped []T) {
 	own, weight := p.byKey[key], p.weight(message)
 	if own != nil && (len(own.messages) >= maxBacklogMessages || own.bytes+weight > p.limit/2) {
@@ -50,7 +51,7 @@ func (p *pool[K, T]) add(key K, message T) (created *backlog[K, T], dropped []T)
 		if weight == p.limit/2 {
 			return nil, []T{message}
 		}
-		// The margin avoids sorting the backlogs for every message.
+		// Free an extra sixteenth to avoid sorting the backlogs on every add.
 		dropped = p.shed(excess + p.limit/16)
 	}
 	if own == nil {
@@ -72,8 +73,8 @@ func (p *pool[K, T]) pop(b *backlog[K, T]) T {
 	return first
 }
 
-// shed frees the given bytes. It drops the newer half of the longest backlogs that have at least half the average size, so a
-// healthy group loses neither a few large entries nor a burst of small ones.
+// shed frees at least the given number of bytes. It drops the newer half of the longest backlogs, skipping those below
+// half the average size. This spares healthy groups that have a few large entries or a burst of small ones.
 func (p *pool[K, T]) shed(bytes int) (dropped []T) {
 	target := max(0, p.bytes-bytes)
 	backlogs := slices.Collect(maps.Values(p.byKey))
@@ -90,7 +91,7 @@ func (p *pool[K, T]) shed(bytes int) (dropped []T) {
 	return dropped
 }
 
-// truncate keeps the oldest messages of a backlog, and returns the others.
+// truncate shortens a backlog to its oldest kept messages and returns the removed ones.
 func (p *pool[K, T]) truncate(b *backlog[K, T], kept int) []T {
 	dropped := b.messages[kept:]
 	b.messages = append([]T(nil), b.messages[:kept]...)
@@ -101,7 +102,7 @@ func (p *pool[K, T]) truncate(b *backlog[K, T], kept int) []T {
 	return dropped
 }
 
-// clear drops all messages and returns their number.
+// clear drops all messages and returns how many were dropped.
 func (p *pool[K, T]) clear() (dropped int) {
 	for _, b := range p.byKey {
 		dropped += len(p.truncate(b, 0))

@@ -1,6 +1,6 @@
-// Package sidecar connects a Raft node to its peers through a rafthttp sidecar, which is another process, usually on the same
-// machine. It works with any Raft library; the packages etcdraft and etcdraft36 adapt it to go.etcd.io/raft. It implements the
-// client contract in docs/reference/verify-node.md.
+// Package sidecar connects a Raft node to its peers through a rafthttp sidecar, a separate process that usually runs on
+// the same machine. It works with any Raft library; packages etcdraft and etcdraft36 adapt it to go.etcd.io/raft. It
+// implements the client contract in docs/reference/verify-node.md.
 package sidecar
 
 import (
@@ -21,42 +21,43 @@ const (
 	maxBackoff = time.Second
 )
 
-// ErrClosed means that the client was closed or stopped before an operation completed.
+// ErrClosed is returned when the client is closed or stopped before an operation completes.
 var ErrClosed = errors.New("the sidecar client is closed")
 
-// Config selects the sidecar.
+// Config configures a Client.
 type Config struct {
-	// URL is the sidecar's --listen-node: http(s)://HOST:PORT or unix:/PATH.
+	// URL is the sidecar's --listen-node address: http(s)://HOST:PORT or unix:/PATH.
 	URL string
-	// Member and Cluster are the IDs of the node and its cluster. They must match the sidecar's.
+	// Member and Cluster are the local member ID and the cluster ID. They must match the sidecar's.
 	Member, Cluster uint64
 	// Token returns the contents of the sidecar's --node-token-file. It is called for each request. It may be nil.
 	Token func() (string, error)
-	// TLS applies to an https URL. If it is nil, the system must trust the sidecar's certificate.
+	// TLS is the configuration for an https URL. If nil, the system root CAs are used.
 	TLS *tls.Config
 	// Stop is called once if the node must stop: its member was removed from the cluster (RemovedError), or the sidecar belongs
 	// to another member (WrongSidecarError). The client no longer sends or receives. Stop runs on its own goroutine and may
 	// call Close. If it is nil, the client logs an error.
 	Stop func(error)
-	// Draining is called when the sidecar begins to shut down, and again if the client reconnects meanwhile. The sidecar
-	// carries messages until the client is closed or the grace period ends, so a leader should transfer its leadership now.
-	// It must not block. It may be nil.
+	// Draining is called when the sidecar begins to shut down, and again if the client reconnects during the shutdown.
+	// The sidecar keeps forwarding messages until the client is closed or the grace period expires, so a leader should
+	// transfer leadership at this point. Draining must not block. It may be nil.
 	Draining func()
-	// SeparateSnapshotData declares that Step checks each MsgSnap with SeparateData, and reads such data with ReceiveSnapshot.
-	// By default, data that a peer sent with SendSnapshot arrives in the message.
+	// SeparateSnapshotData enables separate snapshot data. If set, Step must check each MsgSnap with SeparateData and
+	// read the data with ReceiveSnapshot. By default, data sent with SendSnapshot is delivered inside the message.
 	SeparateSnapshotData bool
 	// SnapshotProgress is called about once per second for each large snapshot that is being sent or received. It must not
 	// block. It may be nil.
 	SnapshotProgress func(SnapshotProgress)
-	// Log receives outages and the reasons for dropped messages. The default is slog.Default().
+	// Log is the logger for outages and dropped messages. The default is slog.Default().
 	Log *slog.Logger
 }
 
-// Raft is the part of a Raft library that the client calls. Both reports come from one goroutine. They may block.
+// Raft is the interface through which the client calls a Raft library. The report methods are called from a single
+// goroutine and may block.
 type Raft[M any] interface {
-	// Step delivers a received message. Calls are sequential and in order of arrival, except that proposals have a sequence
-	// of their own: Raft may block on a proposal until there is a leader. Step should return when the context ends, which it
-	// does when the connection to the sidecar is lost.
+	// Step delivers a received message. Calls are sequential and in arrival order, except that proposals are delivered
+	// from a separate goroutine, because Raft may block on a proposal until there is a leader. Step should return when
+	// the context is canceled, which happens when the connection to the sidecar is lost.
 	Step(context.Context, M) error
 	// ReportUnreachable reports that messages to a peer were probably lost.
 	ReportUnreachable(peer uint64)
@@ -64,31 +65,35 @@ type Raft[M any] interface {
 	ReportSnapshot(peer uint64, received bool)
 }
 
-// Envelope is a message of one of many Raft groups, with the member at the other end. Inside a group, the message's From and To
-// are replica IDs, which need not be member IDs.
+// Envelope is a Raft message together with its group and remote member. Within a group, the message's From and To are
+// replica IDs, which may differ from member IDs.
 type Envelope[M any] struct {
-	// Group is 1 or more. With 0 the message belongs to no group, like those of Client.Send, and Member is not used.
+	// Group is the group ID, or 0 for an ungrouped message, in which case Member is ignored.
 	Group uint64
-	// Member is the recipient when sending, and the authenticated sender when receiving.
+	// Member is the recipient when sending, or the authenticated sender when receiving.
 	Member  uint64
 	Message M
 }
 
-// Groups is a node with replicas of many Raft groups. All reports come from one goroutine. They may block.
+// Groups is the interface through which the client calls a multi-group node. The report methods are called from a
+// single goroutine and may block.
 type Groups[M any] interface {
-	// Step delivers a message of any group, even an unknown one. It is called concurrently and may block until its context
-	// ends, which delays only that group's messages from that member. Proposals have a sequence of their own. When 64 MiB are
-	// waiting, the longest backlogs lose messages, and their senders get ReportDropped.
+	// Step delivers a message for any group, including unknown groups. It is called concurrently and may block until
+	// its context is canceled; blocking delays only that group's messages from that member. Proposals are queued
+	// separately. When 64 MiB are queued, messages are dropped from the longest backlogs and their senders are notified
+	// through ReportDropped.
 	Step(context.Context, Envelope[M]) error
 	// ReportUnreachable reports, once for all groups, that messages to a member were probably lost.
 	ReportUnreachable(member uint64)
-	// ReportDropped reports that messages of one group to a reachable member were dropped.
+	// ReportDropped reports that a group's messages to a reachable member were dropped.
 	ReportDropped(member, group uint64)
-	// ReportSnapshot reports, once for each sent snapshot, whether the member received it. The replica is the message's To.
+	// ReportSnapshot reports, once for each sent snapshot, whether the member received it. replica is the message's To
+	// field.
 	ReportSnapshot(member, group, replica uint64, received bool)
 }
 
-// Codec converts the messages of a Raft library to and from the encoding of etcd's raftpb.Message. It is called concurrently.
+// Codec converts a Raft library's messages to and from etcd's raftpb.Message encoding. It must be safe for concurrent
+// use.
 type Codec[M any] interface {
 	Marshal(M) ([]byte, error)
 	// Unmarshal must not retain the bytes.
@@ -96,33 +101,33 @@ type Codec[M any] interface {
 	Describe(M) Description
 }
 
-// SnapshotCodec is an optional extension of Codec, with which the client never copies the data of a large snapshot. Such a copy
-// doubles the memory, blocks Send, and can stall all goroutines, because the garbage collector cannot interrupt it.
+// SnapshotCodec is an optional extension of Codec that lets the client avoid copying large snapshot data. A copy
+// doubles memory use, blocks Send, and can stall all goroutines, because the garbage collector cannot preempt it.
 type SnapshotCodec[M any] interface {
-	// SnapshotData returns the data of a MsgSnap, and nil for other messages.
+	// SnapshotData returns the data of a MsgSnap, or nil for other messages.
 	SnapshotData(M) []byte
-	// WithSnapshotData returns a shallow copy of a MsgSnap with other data.
+	// WithSnapshotData returns a shallow copy of a MsgSnap with its data replaced.
 	WithSnapshotData(M, []byte) M
 }
 
-// Description is what the client needs to know about a message besides its encoding.
+// Description contains the routing information for a message.
 type Description struct {
 	// To is the ID of the recipient.
 	To uint64
 }
 
-// RemovedError means that the member was removed from its cluster. Its ID must not be reused.
+// RemovedError indicates that the member was removed from the cluster. Its ID must not be reused.
 type RemovedError struct {
 	// ReportedBy is the member that reported the removal.
-	ReportedBy uint64
-	Reason     string
+	ToldBy uint64
+	Reason string
 }
 
 func (e *RemovedError) Error() string {
 	return fmt.Sprintf("this member was removed from the cluster, as reported by member %x: %s", e.ReportedBy, e.Reason)
 }
 
-// WrongSidecarError means that the sidecar belongs to another member.
+// WrongSidecarError indicates that the sidecar belongs to another member.
 type WrongSidecarError struct {
 	URL                                              string
 	Member, Cluster, ExpectedMember, ExpectedCluster uint64
@@ -133,12 +138,13 @@ func (e *WrongSidecarError) Error() string {
 		e.URL, e.Member, e.Cluster, e.ExpectedMember, e.ExpectedCluster)
 }
 
-// Client sends a node's messages and delivers those of its peers to Raft. When it loses the sidecar, it discards all queued
-// messages, reports them to Raft, and reconnects after 100 ms to 1 s. All methods are safe for concurrent use.
+// Client sends a node's messages and delivers incoming messages to Raft. When the connection to the sidecar is lost, it
+// discards all queued messages, reports the losses to Raft, and reconnects after 100 ms to 1 s. All methods are safe
+// for concurrent use.
 type Client[M any] struct {
 	config Config
 	codec  Codec[M]
-	// Nil unless codec implements it.
+	// Nil unless codec implements SnapshotCodec.
 	snapshotCodec SnapshotCodec[M]
 	node          Groups[M]
 	api           *api
@@ -160,7 +166,7 @@ func Start[M any](config Config, codec Codec[M], raft Raft[M]) (*Client[M], erro
 	return start(config, codec, func(log *logger) Groups[M] { return oneGroup[M]{raft, log} })
 }
 
-// StartGroups is Start for a node with many groups.
+// StartGroups is like Start but for a multi-group node.
 func StartGroups[M any](config Config, codec Codec[M], groups Groups[M]) (*Client[M], error) {
 	return start(config, codec, func(*logger) Groups[M] { return groups })
 }
@@ -192,8 +198,8 @@ func (c *Client[M]) run(task func()) {
 	}()
 }
 
-// Close ends all requests and drops the queued messages. It returns when Raft is no longer called, so a method of Raft must not
-// call it.
+// Close cancels all requests and drops queued messages. It waits for in-progress calls to Raft to return, so it must
+// not be called from a Raft method.
 func (c *Client[M]) Close() {
 	c.cancel()
 	c.running.Wait()
@@ -219,7 +225,7 @@ func (c *Client[M]) runSessions() {
 		case c.closed.Err() != nil:
 		case !connected.IsZero():
 			c.log.Warn("lost the connection to the sidecar; reconnecting", "error", err)
-			// Two nodes that share a sidecar end each other's sessions at once, and must keep backing off.
+			// Two nodes that share a sidecar keep evicting each other, so only a long session resets the backoff.
 			if time.Since(connected) > maxBackoff {
 				retry = backoff{}
 			}
@@ -230,7 +236,7 @@ func (c *Client[M]) runSessions() {
 	}
 }
 
-// stop ends all requests and notifies the node once.
+// stop cancels all requests and notifies the node once.
 func (c *Client[M]) stop(reason error) {
 	c.stopping.Do(func() {
 		c.cancel()
@@ -238,7 +244,7 @@ func (c *Client[M]) stop(reason error) {
 			c.log.Error("stopped sending and receiving", "error", reason)
 			return
 		}
-		// Not on a goroutine that Close waits for.
+		// Use an untracked goroutine so that Stop can call Close.
 		go c.config.Stop(reason)
 	})
 }

@@ -74,7 +74,7 @@ func TestSessionEndDiscardsBothDirections(t *testing.T) {
 
 func TestSuspensionDiscardsWhatWasInTheSocket(t *testing.T) {
 	f := connected(t)
-	// A second session whose clock last ticked before the suspension.
+	// Create a second session whose last clock tick predates the suspension.
 	s := &session[message]{Client: f.Client, began: time.Now().Add(-maxSuspension)}
 	s.ctx, s.end = context.WithCancelCause(context.Background())
 	s.read(io.NopCloser(strings.NewReader(framed(message{msgHeartbeat, 1, "old"}))))
@@ -258,7 +258,7 @@ func offer(q *sendQueue, to route, message []byte) []frame {
 
 func expectWritten(t *testing.T, q *sendQueue, wanted string) {
 	t.Helper()
-	// The odd size splits headers too.
+	// Read in odd-sized pieces so that headers are split too.
 	written := make([]byte, len(wanted))
 	for from := 0; from < len(written); from += 13 {
 		io.ReadFull(q, written[from:min(from+13, len(written))])

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// A conn reports when it is closed. net/http notices a lost connection at once, but does not end the request while its body is
-// blocked in Read.
+// A conn invokes a callback when it is closed. net/http detects a lost connection immediately, but does not abort the
+// request while the request body is blocked in Read.
 type conn struct {
 	net.Conn
 	isClosed atomic.Bool
@@ -23,8 +23,8 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// whenEnded returns a context for one request. The function is called when the request's connection has ended, or the context
-// is done, perhaps several times.
+// withCloseHook returns a context for one request. onClose is called, possibly more than once, when the request's
+// connection is closed or ctx is done.
 func whenEnded(ctx context.Context, ended func()) context.Context {
 	context.AfterFunc(ctx, ended)
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) {

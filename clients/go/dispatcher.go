@@ -4,13 +4,14 @@ import "sync"
 
 const maxReceivedBytes = 64 << 20
 
-// A sequence identifies received messages that stay in order. Proposals are separate, because they wait while there is no leader.
+// A sequence identifies a stream of received messages that must be delivered in order. Proposals use a separate
+// sequence because they block while there is no leader.
 type sequence struct {
 	route
 	isProposal bool
 }
 
-// A delivery is a received message that waits for Raft.
+// A delivery is a received message queued for Raft.
 type delivery struct {
 	from  route
 	bytes int
@@ -27,8 +28,8 @@ func (d delivery) done() {
 	}
 }
 
-// A dispatcher delivers each sequence on its own goroutine, so that one that blocks delays no other. It outlives sessions, so
-// that a sequence never has two goroutines.
+// A dispatcher delivers each sequence on its own goroutine, so that a blocked sequence does not delay the others. It
+// outlives sessions, so that a sequence never has two goroutines.
 type dispatcher struct {
 	mutex sync.Mutex
 	// A backlog exists while its goroutine runs.
@@ -36,7 +37,7 @@ type dispatcher struct {
 	spawn func(func())
 }
 
-// dispatch never blocks. It returns the deliveries that it dropped, which may have been added earlier.
+// dispatch enqueues a delivery without blocking. It returns any dropped deliveries, which may include earlier ones.
 func (d *dispatcher) dispatch(key sequence, next delivery) []delivery {
 	d.mutex.Lock()
 	created, dropped := d.add(key, next)

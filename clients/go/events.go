@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// hexID is a member's or cluster's ID as the sidecar writes it.
+// hexID is a member or cluster ID, encoded as a hexadecimal string.
 type hexID uint64
 
 func (id *hexID) UnmarshalText(text []byte) error {
@@ -23,7 +23,7 @@ func (id hexID) MarshalText() ([]byte, error) {
 	return strconv.AppendUint(nil, uint64(id), 16), nil
 }
 
-// decimalID is a group's or replica's ID as the sidecar writes it.
+// decimalID is a group or replica ID, encoded as a decimal string.
 type decimalID uint64
 
 func (id *decimalID) UnmarshalText(text []byte) error {

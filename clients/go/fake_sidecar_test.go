@@ -24,7 +24,7 @@ const (
 
 var largeText = strings.Repeat("x", 1<<20)
 
-// A message is a raftpb.Message with a type, a recipient and a text as its context or its snapshot data.
+// A message is a minimal raftpb.Message. text is stored as the context, or as the snapshot data of a MsgSnap.
 type message struct {
 	kind, to uint64
 	text     string
@@ -97,7 +97,8 @@ func enveloped(group, member uint64, m message) string {
 
 func word(value uint64) string { return string(binary.BigEndian.AppendUint64(nil, value)) }
 
-// A recorder is a node that records its calls. Step blocks on a text that begins with "blocked" until unblock is closed.
+// A recorder is a node that records its calls. If a message's text starts with "blocked", Step blocks until unblock is
+// closed.
 type recorder struct {
 	unblock          chan struct{}
 	steps, snapshots chan string
@@ -133,7 +134,7 @@ func (r *recorder) ReportSnapshot(member, group, replica uint64, received bool) 
 	r.snapshots <- fmt.Sprint(member, "/", group, "/", replica, " ", received)
 }
 
-// A fixture is a client, its node, and a scripted sidecar of member 1 in cluster 2 that has peer 3.
+// A fixture combines a client, its node, and a scripted sidecar for member 1 in cluster 2 with peer 3.
 type fixture struct {
 	*testing.T
 	*recorder
@@ -143,13 +144,13 @@ type fixture struct {
 	// Hides the codec's SnapshotCodec methods.
 	copiesSnapshots bool
 
-	// What the client sent: request lines, frames, the bodies of other requests, and log lines.
+	// The client's output: request lines, frames, other request bodies, and log lines.
 	requests, posted, bodies, logged chan string
-	// What the sidecar writes to each response. An empty string ends the response.
+	// Data for the sidecar to write to each streaming response. An empty string closes the response.
 	events, messages, largeMessages chan string
-	// The status of each PUT /v1/peers and POST /v1/snapshots, which waits for it.
+	// Response statuses for PUT /v1/peers and POST /v1/snapshots. Each request blocks until one is available.
 	statuses chan int
-	// While this is locked, POST /v1/messages is not read.
+	// Holding this lock pauses reading of POST /v1/messages.
 	reading sync.RWMutex
 }
 
@@ -166,7 +167,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// connected returns a fixture whose client has a session.
+// connected returns a fixture with a connected client.
 func connected(t *testing.T, changes ...func(*Config)) *fixture {
 	return newFixture(t).start(changes...).awaitSession()
 }
@@ -247,7 +248,7 @@ func stream(w http.ResponseWriter, r *http.Request, texts chan string) {
 	}
 }
 
-// readFrames counts all messages except those whose text begins with "uncounted".
+// readFrames records each frame and returns the message count, excluding messages whose text starts with "uncounted".
 func (f *fixture) readFrames(body io.Reader) (count int) {
 	for prefix := ""; ; {
 		var length uint64
@@ -287,7 +288,7 @@ func receive[T any](f *fixture, from <-chan T, what string) (value T) {
 	return value
 }
 
-// expect checks the next lines.
+// expect asserts that the next lines equal the given ones.
 func (f *fixture) expect(from chan string, lines ...string) {
 	f.Helper()
 	for _, wanted := range lines {

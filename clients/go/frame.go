@@ -7,18 +7,19 @@ import (
 	"slices"
 )
 
-// The frame format is described in docs/reference/http-api.md. A marker is eight ASCII bytes in the place of a length.
+// The frame format is described in docs/reference/http-api.md. A marker is eight ASCII bytes that replace the length
+// field.
 const (
 	envelopeMarker = 0x454e56454c4f5045 // ENVELOPE
 	separateMarker = 0x5345504152415445 // SEPARATE
 	overflowMarker = 0x4f564552464c4f57 // OVERFLOW
-	// A greater length means that the framing is lost.
+	// A larger length indicates a framing error.
 	maxFrameBytes = 1 << 40
-	// Larger snapshots use requests of their own, so that heartbeats do not wait behind them.
+	// Larger snapshots are sent in separate requests so that they do not delay heartbeats.
 	largeSnapshotBytes = 512 << 10
 )
 
-// Message types and field numbers of raft.proto.
+// Message types and field numbers from raft.proto.
 const (
 	msgProp = 2
 	msgApp  = 3
@@ -32,16 +33,16 @@ const (
 	fieldTerm     = 3
 )
 
-// A route is a group and the member at the other end. Group 0 means no group.
+// A route identifies a remote member and a group. Group 0 is used for ungrouped messages.
 type route struct{ member, group uint64 }
 
-// An address is the recipient of a message. Without a group, the replica is the member.
+// An address is the recipient of a message. For ungrouped messages, the replica ID equals the member ID.
 type address struct {
 	route
 	replica uint64
 }
 
-// A frame is an encoded message that waits to be written.
+// A frame is an encoded message queued for writing.
 type frame struct {
 	route
 	message []byte
@@ -64,7 +65,7 @@ func (r route) appendHeader(to []byte, length int) []byte {
 	return binary.BigEndian.AppendUint64(to, uint64(length))
 }
 
-// frameReader returns the frame of a message that consists of the parts.
+// frameReader returns a reader for one frame whose message is the concatenation of parts.
 func (r route) frameReader(parts ...[]byte) io.Reader {
 	length := 0
 	for _, part := range parts {
@@ -94,7 +95,7 @@ func snapshotPosition(message []byte) (term, index uint64) {
 	return cutField(metadata, fieldTerm).varint, cutField(metadata, fieldIndex).varint
 }
 
-// joinSnapshot returns the parts of an encoded MsgSnap with the given data, which it does not copy.
+// joinSnapshot inserts data into an encoded MsgSnap without copying it, and returns the resulting parts.
 func joinSnapshot(message, data []byte) [][]byte {
 	snapshot := cutField(message, fieldSnapshot)
 	old := cutField(snapshot.contents, fieldData)
@@ -104,8 +105,8 @@ func joinSnapshot(message, data []byte) [][]byte {
 		slices.Concat(old.before, old.after, snapshot.after)}
 }
 
-// splitSnapshot returns an encoded MsgSnap without its data, and the data, which it does not copy. If most of the message is
-// something else, such as a repeated field that replaces the data, it returns the whole message and nil.
+// splitSnapshot separates an encoded MsgSnap from its data without copying the data. If the data is at most half of the
+// message, for example because a duplicate field overrides it, splitSnapshot returns the whole message and nil.
 func splitSnapshot(message []byte) (rest, data []byte) {
 	snapshot := cutField(message, fieldSnapshot)
 	cut := cutField(snapshot.contents, fieldData)
@@ -126,7 +127,8 @@ type field struct {
 	before, contents, after []byte
 }
 
-// cutField finds the first field with a number. If it is absent or the message is malformed, before is the whole message.
+// cutField finds the first field with the given number. If the field is absent or the message is malformed, before
+// contains the whole message.
 func cutField(message []byte, number uint64) field {
 	for rest := message; ; {
 		tag, n := binary.Uvarint(rest)

@@ -23,7 +23,7 @@ func TestGroupsUseEnvelopesAndGetTheirOwnReports(t *testing.T) {
 
 func TestNodeWithoutGroupsGetsNoMessageOfAGroup(t *testing.T) {
 	f := connected(t)
-	// The nil Raft would panic.
+	// Delivering the message to the nil Raft would panic.
 	oneGroup[message]{log: f.log}.Step(context.Background(), Envelope[message]{Group: 8})
 	f.await(f.logged, "requires StartGroups")
 }

@@ -8,7 +8,7 @@ import (
 
 const warnInterval = 5 * time.Second
 
-// A logger limits the rate of each warning.
+// A logger rate-limits warnings, separately for each message.
 type logger struct {
 	*slog.Logger
 	mutex    sync.Mutex

@@ -9,22 +9,23 @@ import (
 	"sync"
 )
 
-// Bounds the fallback sets of a node that keeps changing its peers while the sidecar is down.
+// Bounds the number of fallback sets if the node keeps changing its peers while the sidecar is down.
 const maxPeerSets = 8
 
-// Peers are the members of the cluster, as the node's Raft knows them. Both fields may include the local member.
+// Peers is the cluster membership according to the local Raft node. Both fields may include the local member.
 type Peers struct {
 	// URLs contains the peer URLs of each member, by ID.
 	URLs map[uint64][]string
-	// Removed contains the IDs of former members. The sidecar tells them to stop.
+	// Removed contains the IDs of former members. The sidecar notifies them of their removal.
 	Removed []uint64
 }
 
-// SetPeers sets the peers that the sidecar should have. It does not block. The client retries until the sidecar has them, and
-// sets them again after every reconnect. Messages to a new peer wait until then. Unchanged peers keep their connections.
+// SetPeers sets the desired peers without blocking. The client retries until the sidecar accepts the set, and sends it
+// again after each reconnect. Messages to a new peer are held until the set is accepted. Unchanged peers keep their
+// connections.
 //
-// The channel yields one value, which the caller may ignore: nil when the sidecar has accepted the set or a later one has
-// replaced it; a StatusError if the set is invalid, in which case the previous set applies; or ErrClosed.
+// The returned channel yields one value, which the caller may ignore: nil if the set was accepted or superseded; a
+// StatusError if the set is invalid, in which case the previous set remains in effect; or ErrClosed.
 func (c *Client[M]) SetPeers(peers Peers) <-chan error {
 	set := &peerSet{Peers: map[hexID]peerDocument{}, Removed: []hexID{}, result: make(chan error, 1)}
 	for id, urls := range peers.URLs {
@@ -46,7 +47,7 @@ type members = map[uint64]struct{}
 type peerSet struct {
 	Peers   map[hexID]peerDocument `json:"peers"`
 	Removed []hexID                `json:"removed"`
-	// Nil once resolved. Guarded by the mutex of peerState.
+	// Nil once resolved. Guarded by peerState.mutex.
 	result chan error
 }
 
@@ -69,7 +70,7 @@ func (s *peerSet) members() members {
 	return ids
 }
 
-// peerState compares the desired peers with those of the sidecar, and holds back messages to the difference.
+// peerState tracks the desired peers, and holds messages to those that the sidecar has not added yet.
 type peerState struct {
 	mutex sync.Mutex
 	// The last set is the desired one. The earlier ones are fallbacks in case it is invalid.
@@ -78,9 +79,9 @@ type peerState struct {
 	// Closed and replaced on every change.
 	changed chan struct{}
 
-	// The state of the current session.
+	// The remaining fields are reset for each session.
 	queue *sendQueue
-	// The members that the sidecar certainly has, and the desired ones that it may lack.
+	// known contains the peers confirmed by the sidecar; missing contains the desired peers that are unconfirmed.
 	known, missing members
 	acknowledged   *peerSet
 }
@@ -101,7 +102,7 @@ func (p *peerState) update(change func()) {
 	p.changed = make(chan struct{})
 }
 
-// await waits for a condition, which it evaluates under the lock.
+// await blocks until condition returns true. The condition is evaluated under the lock.
 func (p *peerState) await(ctx context.Context, condition func() bool) error {
 	for {
 		p.mutex.Lock()
@@ -118,7 +119,7 @@ func (p *peerState) await(ctx context.Context, condition func() bool) error {
 	}
 }
 
-// awaitMember waits while a desired member is not known to the sidecar.
+// awaitMember blocks while member is desired but not yet confirmed by the sidecar.
 func (p *peerState) awaitMember(ctx context.Context, member uint64) error {
 	return p.await(ctx, func() bool { _, isMissing := p.missing[member]; return !isMissing })
 }
@@ -151,8 +152,8 @@ func (p *peerState) close() {
 	})
 }
 
-// begin is called before a set is sent. From then on, the sidecar may have forgotten the members that the set omits. It returns
-// the members that were known before.
+// begin is called before a set is sent. It marks omitted members as unconfirmed, because the request may remove them,
+// and returns the previously confirmed members.
 func (p *peerState) begin(set *peerSet) (before members) {
 	p.update(func() {
 		before, p.known, p.acknowledged = p.known, maps.Clone(p.known), nil
@@ -180,7 +181,7 @@ func (p *peerState) reject(set *peerSet, known members, err error) {
 	})
 }
 
-// updatePeers sends the desired set whenever the sidecar may lack it, one request at a time.
+// updatePeers sends the desired set whenever it is unacknowledged, one request at a time.
 func (s *session[M]) updatePeers() error {
 	p := &s.peers
 	for retry := (backoff{}); ; {

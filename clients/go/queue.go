@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// Half of this is four times the in-flight limit that the guide recommends for one follower.
+	// One backlog may use half of this, which is four times the recommended in-flight limit per follower.
 	maxBulkBytes = 64 << 20
 	// Holds a round of heartbeats from 100,000 groups to two followers.
 	maxUrgentBytes = 32 << 20
-	// The bytes that a route may write in one turn.
+	// The number of bytes that a route may write per turn.
 	quantumBytes = 16 << 10
 )
 
@@ -25,14 +25,14 @@ type sendQueue struct {
 	closed   bool
 	// MsgApp, MsgProp and MsgSnap are bulk. All other messages are urgent, and are written first.
 	urgent, bulk scheduler
-	// Routes whose senders must learn that a received message was dropped.
+	// Routes whose senders must be notified that a received message was dropped.
 	overflows map[route]struct{}
-	// Members whose messages wait until the sidecar knows them as peers.
+	// Members whose messages are held until the sidecar has added them as peers.
 	held map[uint64]struct{}
-	// Members that had a message in this queue.
+	// Members for which a message was queued during this session.
 	recipients map[uint64]struct{}
 
-	// The unwritten part of the current frame. Only Read uses these.
+	// The unwritten part of the current frame. Accessed only by Read.
 	header, rest []byte
 	scratch      [32]byte
 }
@@ -40,7 +40,7 @@ type sendQueue struct {
 // A scheduler serves routes by deficit round robin.
 type scheduler struct {
 	pool[route, frame]
-	// The backlogs that are not held.
+	// The round-robin order. Excludes held backlogs.
 	turns []*backlog[route, frame]
 }
 
@@ -51,7 +51,7 @@ func newSendQueue() *sendQueue {
 	return q
 }
 
-// offer adds frames. It returns those that it dropped, which may have been added earlier.
+// offer enqueues frames. It returns any dropped frames, which may include earlier ones.
 func (q *sendQueue) offer(frames []frame) (dropped []frame, closed bool) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
@@ -81,7 +81,7 @@ func (q *sendQueue) overflow(from route) {
 	q.readable.Signal()
 }
 
-// hold replaces the set of members whose messages wait.
+// hold replaces the set of members whose messages are held.
 func (q *sendQueue) hold(members map[uint64]struct{}) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
@@ -126,7 +126,7 @@ func (s *scheduler) next() (f frame, ok bool) {
 	return f, ok
 }
 
-// advance makes the next frame the current one, and reports whether there is any.
+// advance moves to the next frame and reports whether there is one.
 func (q *sendQueue) advance() bool {
 	if len(q.overflows) > 0 {
 		for from := range q.overflows {
@@ -145,7 +145,7 @@ func (q *sendQueue) advance() bool {
 	return ok
 }
 
-// Read waits for a frame, and fills the buffer with as many as are queued.
+// Read blocks until a frame is available, then fills the buffer with as many frames as possible.
 func (q *sendQueue) Read(buffer []byte) (int, error) {
 	filled := q.copyRest(buffer)
 	q.mutex.Lock()
@@ -169,7 +169,7 @@ func (q *sendQueue) copyRest(buffer []byte) int {
 	return ofHeader + ofMessage
 }
 
-// close ends Read, and rejects further frames.
+// close unblocks Read and rejects further frames.
 func (q *sendQueue) close() {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
@@ -177,7 +177,8 @@ func (q *sendQueue) close() {
 	q.readable.Broadcast()
 }
 
-// discard frees the frames of a closed queue. It returns their number, and the members that had queued or written frames.
+// discard drops the frames in a closed queue. It returns the frame count and the members that had queued or written
+// frames.
 func (q *sendQueue) discard() (dropped int, recipients []uint64) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()

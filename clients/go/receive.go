@@ -14,21 +14,22 @@ const (
 	bufferBytes = 64 << 10
 	// Covers the usual MaxSizePerMsg of 1 MiB.
 	maxReusedBytes = 2 << 20
-	// Large snapshots of groups that may wait for Raft. They do not count against the backlog's byte limit.
+	// The number of large group snapshots that may be queued for Raft. They do not count against the backlog's byte
+	// limit.
 	maxReceivedSnapshots = 4
 )
 
-// A receiver is the state that the two readers of a session share.
+// A receiver holds the state shared by a session's two readers.
 type receiver struct {
-	// Held from the arrival of an ungrouped MsgApp or MsgSnap until Raft has it. If entries overtook a snapshot that is being
-	// decoded, Raft would reject them and the leader would send the snapshot again.
+	// Held from the arrival of an ungrouped MsgApp or MsgSnap until Step returns. If entries overtook a snapshot that
+	// is being decoded, Raft would reject them and the leader would send the snapshot again.
 	logOrder sync.Mutex
 	// Serializes the Step calls for ungrouped messages other than proposals.
 	stepping      sync.Mutex
 	snapshotSlots chan struct{}
 }
 
-// A header is what precedes a received message.
+// A header is the decoded prefix of a received frame.
 type header struct {
 	from            route
 	length          uint64
@@ -36,7 +37,7 @@ type header struct {
 	separateBytes   uint64
 }
 
-// read delivers the frames of a response until it ends.
+// read delivers the frames in a response body until EOF or an error.
 func (s *session[M]) read(body io.ReadCloser) error {
 	defer body.Close()
 	in := bufio.NewReaderSize(body, bufferBytes)
@@ -113,7 +114,7 @@ func (s *session[M]) deliver(h header, message []byte) {
 		case <-ctx.Done():
 			return
 		}
-		// Decoded in the group's sequence, so that later entries cannot overtake it.
+		// Decode within the group's sequence so that later entries cannot overtake the snapshot.
 		s.dispatch(false, delivery{from: h.from, release: func() { <-s.snapshotSlots }, step: func() {
 			if envelope, ok := s.decode(h.from, message); ok {
 				s.step(ctx, envelope)
@@ -174,7 +175,7 @@ func (s *session[M]) discardSeparateData(group uint64, message []byte) {
 	}
 }
 
-// oneGroup adapts a node whose messages belong to no group.
+// oneGroup adapts a single-group Raft node to the Groups interface.
 type oneGroup[M any] struct {
 	raft Raft[M]
 	log  *logger

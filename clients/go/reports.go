@@ -6,18 +6,18 @@ import (
 	"sync"
 )
 
-// reports queues the reports for Raft, so that nobody who reports waits for it.
+// reports queues reports for Raft so that callers never block on Raft.
 type reports struct {
 	mutex   sync.Mutex
 	wake    chan struct{}
 	peers   map[uint64]struct{}
 	routes  map[route]struct{}
 	results []snapshotResult
-	// The snapshots without a result, oldest first.
+	// Snapshots that are awaiting a result, oldest first.
 	pending map[address][]*pendingSnapshot
 }
 
-// A pendingSnapshot is the right to one report.
+// A pendingSnapshot identifies a sent snapshot that has not been reported yet.
 type pendingSnapshot struct{ to address }
 
 type snapshotResult struct {
@@ -25,7 +25,7 @@ type snapshotResult struct {
 	received bool
 }
 
-// A reportee is the part of Groups that does not depend on the message type.
+// A reporter is the subset of Groups that does not depend on the message type.
 type reportee interface {
 	ReportUnreachable(member uint64)
 	ReportDropped(member, group uint64)
@@ -65,7 +65,7 @@ func (r *reports) beginSnapshot(to address) *pendingSnapshot {
 	return snapshot
 }
 
-// failSnapshot does nothing if the snapshot already has a result.
+// failSnapshot reports a snapshot as failed, unless it already has a result.
 func (r *reports) failSnapshot(snapshot *pendingSnapshot) {
 	r.update(func() { r.complete(snapshot.to, slices.Index(r.pending[snapshot.to], snapshot), false) })
 }
@@ -96,7 +96,7 @@ func (r *reports) complete(to address, position int, received bool) {
 	r.results = append(r.results, snapshotResult{to, received})
 }
 
-// deliver calls Raft until the context ends.
+// deliver passes queued reports to Raft until ctx is done.
 func (r *reports) deliver(ctx context.Context, raft reportee) {
 	for {
 		select {

@@ -7,11 +7,11 @@ import (
 	"net/http"
 )
 
-// Send sends messages to the members in their To fields. It never blocks. A MsgSnap may have any size; do not modify its
-// data after the call.
+// Send sends each message to the member in its To field. It never blocks. A MsgSnap has no size limit; its data must
+// not be modified after the call.
 //
-// Messages are dropped while the sidecar is not connected, and when 4,096 messages or 32 MiB wait for one peer. Raft learns of
-// every drop: from ReportSnapshot for a MsgSnap, and from ReportUnreachable otherwise.
+// Messages are dropped while the client is disconnected, or if 4,096 messages or 32 MiB are queued for the peer. Every
+// drop is reported to Raft, through ReportSnapshot for a MsgSnap and through ReportUnreachable otherwise.
 func (c *Client[M]) Send(messages []M) {
 	s := c.session.Load()
 	frames := make([]frame, 0, len(messages))
@@ -21,8 +21,9 @@ func (c *Client[M]) Send(messages []M) {
 	c.enqueue(s, frames)
 }
 
-// SendGroups is Send for messages of groups. The limits apply to each group and peer, and groups share the connection by bytes.
-// A group that floods loses only its own messages, and learns of it from ReportDropped. Send a round of heartbeats in one call.
+// SendGroups is like Send but for group messages. The limits apply per group and peer, and groups share the bandwidth
+// fairly. An overloaded group loses only its own messages and is notified through ReportDropped. Callers should send
+// each round of heartbeats in one call.
 func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
 	s := c.session.Load()
 	frames := make([]frame, 0, len(envelopes))
@@ -32,7 +33,7 @@ func (c *Client[M]) SendGroups(envelopes []Envelope[M]) {
 	c.enqueue(s, frames)
 }
 
-// encode appends the frame of a message, unless the message is invalid or a large snapshot. The session may be nil.
+// encode appends the message's frame to frames, unless the message is invalid or a large snapshot. s may be nil.
 func (c *Client[M]) encode(s *session[M], frames []frame, envelope Envelope[M]) []frame {
 	to := addressOf(envelope, c.codec.Describe(envelope.Message))
 	var data []byte

@@ -12,15 +12,15 @@ import (
 
 const (
 	messagesPath = "/v1/messages"
-	// After a longer suspension, the proposals that are left in the sockets are too old to deliver.
+	// If the process is suspended for longer, proposals in the socket buffers are too stale to deliver.
 	maxSuspension = 4 * time.Second
 	clockInterval = 250 * time.Millisecond
 )
 
 var errSuspended = fmt.Errorf("the process was suspended for %v or more", maxSuspension)
 
-// A session is one attachment to the sidecar: the requests for events, incoming messages, incoming snapshots and outgoing
-// messages. When one of them ends, all end, and every queued message is discarded.
+// A session is a set of streaming requests to the sidecar: events, incoming messages, incoming snapshots and outgoing
+// messages. When any of them terminates, the others are canceled and all queued messages are discarded.
 type session[M any] struct {
 	*Client[M]
 	ctx   context.Context
@@ -28,7 +28,7 @@ type session[M any] struct {
 	tasks sync.WaitGroup
 
 	began time.Time
-	// When the process was last seen running, as a duration since began.
+	// The time of the last clock tick, relative to startTime.
 	lastTick atomic.Int64
 
 	queue          *sendQueue
@@ -38,7 +38,7 @@ type session[M any] struct {
 	receiver
 }
 
-// runSession returns the reason why the session ended. It calls connected when all requests are open.
+// runSession runs one session and returns the error that terminated it. It calls connected once all requests are open.
 func (c *Client[M]) runSession(connected func()) error {
 	s := &session[M]{Client: c, began: time.Now(), queue: newSendQueue(),
 		largeSnapshots: make(chan largeSnapshot, maxLargeSnapshots)}
@@ -67,7 +67,7 @@ func (c *Client[M]) runSession(connected func()) error {
 	return context.Cause(s.ctx)
 }
 
-// spawn runs a task whose end ends the session.
+// spawn runs a task in a new goroutine and terminates the session when the task returns.
 func (s *session[M]) spawn(task func() error) {
 	s.tasks.Add(1)
 	go func() {
@@ -81,7 +81,7 @@ func (s *session[M]) open() error {
 	if err != nil {
 		return err
 	}
-	// Events come first, so that no report about this session's messages is missed.
+	// Subscribe to events first so that no report about this session's messages is missed.
 	subscribed := make(chan struct{})
 	s.spawn(func() error { return s.readEvents(sync.OnceFunc(func() { close(subscribed) })) })
 	select {
@@ -138,7 +138,8 @@ func (s *session[M]) checkIdentity() (members, error) {
 	return known, nil
 }
 
-// watchClock notes that the process is running. After a suspension it leaves lastTick unchanged, so isLive stays false.
+// watchClock updates lastTick periodically. After a suspension it leaves lastTick unchanged, so isLive keeps returning
+// false.
 func (s *session[M]) watchClock() error {
 	ticker := time.NewTicker(clockInterval)
 	defer ticker.Stop()
@@ -155,8 +156,8 @@ func (s *session[M]) watchClock() error {
 	}
 }
 
-// isLive reports whether received messages may be delivered. It ends the session if the process was suspended: a proposal that
-// waited in a socket meanwhile could otherwise overwrite newer writes.
+// isLive reports whether received messages may be delivered. It terminates the session if the process was suspended,
+// because a stale proposal in a socket buffer could overwrite newer writes.
 func (s *session[M]) isLive() bool {
 	if time.Since(s.began)-time.Duration(s.lastTick.Load()) >= maxSuspension {
 		s.end(errSuspended)

@@ -13,24 +13,25 @@ import (
 
 const (
 	snapshotsPath = "/v1/snapshots"
-	// Large snapshots that may wait to be written. Raft sends one per replica, and retries those that are dropped.
+	// The number of large snapshots that may be queued. Raft sends one per replica and retries dropped ones.
 	maxLargeSnapshots = 256
-	// Enough to keep the sidecar busy, which sends 4 at a time by default, and far below its connection limit.
+	// Above the sidecar's default of 4 concurrent transfers, and well below its connection limit.
 	maxUploadsToMember = 8
-	// The sidecar's Retry-After.
+	// Matches the sidecar's Retry-After header.
 	busyPause = time.Second
 )
 
 var errNotConnected = errors.New("not connected to the sidecar")
 
-// A largeSnapshot is a MsgSnap from Send that needs a request of its own.
+// A largeSnapshot is a MsgSnap passed to Send that requires a separate request.
 type largeSnapshot struct {
 	*pendingSnapshot
-	// The encoded message, in pieces.
+	// The encoded message, split to avoid copying the data.
 	parts [][]byte
 }
 
-// enqueueLargeSnapshot requires a registered snapshot, so that a session that ends after the check fails it.
+// enqueueLargeSnapshot queues or drops a snapshot. The snapshot must already be registered as pending, so that it is
+// reported as failed if the session terminates concurrently.
 func (c *Client[M]) enqueueLargeSnapshot(s *session[M], snapshot largeSnapshot) {
 	if s != nil && s.ctx.Err() == nil {
 		select {
@@ -53,7 +54,7 @@ func (s *session[M]) writeLargeSnapshots() error {
 				s.reports.failSnapshot(snapshot.pendingSnapshot)
 			}
 		case <-s.ctx.Done():
-			// A group that is blocked in Step can keep the session reachable.
+			// Release the snapshots, because a group blocked in Step can keep the session from being garbage collected.
 			for len(s.largeSnapshots) > 0 {
 				<-s.largeSnapshots
 			}
@@ -62,7 +63,7 @@ func (s *session[M]) writeLargeSnapshots() error {
 	}
 }
 
-// writeLargeSnapshot returns nil if the sidecar will report the result in an event.
+// writeLargeSnapshot posts one snapshot. If it returns nil, the sidecar reports the result in an event.
 func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
 	if err := s.peers.awaitMember(s.ctx, snapshot.to.member); err != nil {
 		return err
@@ -82,27 +83,29 @@ func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
 	return nil
 }
 
-// SendSnapshot sends a MsgSnap with separate data, for a state that does not fit in memory. It returns when the sidecar has read
-// the data. Raft gets exactly one ReportSnapshot, also if it returns an error.
+// SendSnapshot sends a MsgSnap with separate data, which need not fit in memory. It returns when the sidecar has read
+// the data. ReportSnapshot is called exactly once, even if SendSnapshot returns an error.
 func (c *Client[M]) SendSnapshot(ctx context.Context, message M, snapshotData io.Reader) error {
 	return c.SendGroupSnapshot(ctx, Envelope[M]{Message: message}, snapshotData)
 }
 
-// SendGroupSnapshot is SendSnapshot in a group. Any number of goroutines may call it: eight snapshots per member are posted at a
-// time, and the other calls wait.
+// SendGroupSnapshot is like SendSnapshot but for a group. At most eight uploads per member run concurrently; further
+// calls block.
 func (c *Client[M]) SendGroupSnapshot(ctx context.Context, snapshot Envelope[M], snapshotData io.Reader) error {
 	return c.sendSeparately(ctx, snapshot, func(ctx context.Context, f frame) error {
 		return c.postSnapshot(ctx, snapshotsPath, io.MultiReader(f.frameReader(f.message), snapshotData))
 	})
 }
 
-// SendSnapshotFile is SendSnapshot with data that the sidecar reads from a file directly in its --snapshot-source-dir. It returns
-// when the sidecar has opened the file, which may then be deleted, but not modified.
+// SendSnapshotFile is like SendSnapshot, but the sidecar reads the data from the named file in its
+// --snapshot-source-dir. It returns when the sidecar has opened the file, which may then be deleted but must not be
+// modified.
 func (c *Client[M]) SendSnapshotFile(ctx context.Context, message M, name string) error {
 	return c.SendGroupSnapshotFile(ctx, Envelope[M]{Message: message}, name)
 }
 
-// SendGroupSnapshotFile is SendSnapshotFile in a group. It waits while the sidecar has too many snapshots pending.
+// SendGroupSnapshotFile is like SendSnapshotFile but for a group. It retries while the sidecar has too many snapshots
+// pending.
 func (c *Client[M]) SendGroupSnapshotFile(ctx context.Context, snapshot Envelope[M], name string) error {
 	return c.sendSeparately(ctx, snapshot, func(ctx context.Context, f frame) error {
 		for {
@@ -133,14 +136,15 @@ func (c *Client[M]) sendSeparately(ctx context.Context, snapshot Envelope[M], po
 	if err == nil {
 		err = s.upload(ctx, frame{route: to.route, message: message}, post)
 	}
-	// A 502 comes with a snapshot-status event.
+	// After a 502, the sidecar reports the result in a snapshot-status event.
 	if err != nil && !hasStatus(err, http.StatusBadGateway) {
 		c.reports.failSnapshot(pending)
 	}
 	return err
 }
 
-// upload calls post when the member has a free slot, with a context that also ends with the session.
+// upload waits for a free upload slot, then calls post with a context that is also canceled when the session
+// terminates.
 func (s *session[M]) upload(ctx context.Context, f frame, post func(context.Context, frame) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -169,8 +173,8 @@ func (c *Client[M]) postSnapshot(ctx context.Context, path string, body io.Reade
 
 type separateDataKey struct{}
 
-// SeparateData reports whether the MsgSnap that Step was called with has separate data, and its size in bytes. Pass it the
-// context of that call. It requires Config.SeparateSnapshotData.
+// SeparateData reports whether the MsgSnap passed to Step has separate data, and returns its size in bytes. step must
+// be the context passed to Step. It requires Config.SeparateSnapshotData.
 func SeparateData(step context.Context) (bytes int64, ok bool) {
 	bytes, ok = step.Value(separateDataKey{}).(int64)
 	return bytes, ok
@@ -184,7 +188,7 @@ func (c *Client[M]) ReceiveSnapshot(ctx context.Context, term, index uint64, rea
 	return c.ReceiveGroupSnapshot(ctx, 0, term, index, read)
 }
 
-// ReceiveGroupSnapshot is ReceiveSnapshot in a group.
+// ReceiveGroupSnapshot is like ReceiveSnapshot but for a group.
 func (c *Client[M]) ReceiveGroupSnapshot(ctx context.Context, group, term, index uint64, read func(io.Reader) error) error {
 	path := snapshotPath(group, term, index)
 	response, err := c.api.do(ctx, http.MethodGet, path, nil)
@@ -205,30 +209,31 @@ func snapshotPath(group, term, index uint64) string {
 	return fmt.Sprintf("%s/%d-%d-%d", snapshotsPath, group, term, index)
 }
 
-// SetSnapshotRate limits the bytes per second of all snapshots that the sidecar sends, until it is restarted: 32 KiB or more, or 0
-// for no limit.
+// SetSnapshotRate limits the combined rate of all outbound snapshots until the sidecar restarts. The rate must be at
+// least 32 KiB/s, or 0 for no limit.
 func (c *Client[M]) SetSnapshotRate(ctx context.Context, bytesPerSecond int64) error {
 	return c.api.call(ctx, http.MethodPut, "/v1/snapshot-rate", map[string]int64{"bytesPerSecond": bytesPerSecond}, nil)
 }
 
 // SnapshotProgress describes the transfer of a large snapshot.
 type SnapshotProgress struct {
-	// Outbound is true if this member sends it.
+	// Outbound is true if the local member is the sender.
 	Outbound bool
 	Peer     uint64
-	// Group is 0 for a snapshot of no group.
+	// Group is 0 for an ungrouped snapshot.
 	Group uint64
 	// ID is PEER-TERM-INDEX, or PEER-GROUP-TERM-INDEX.
 	ID string
-	// State is queued, resuming, transferring or completing; at the end of an outbound one, finished or failed.
+	// State is queued, resuming, transferring or completing. The last update of an outbound transfer is finished or
+	// failed.
 	State string
 	// TotalBytes is 0 while the size is unknown.
 	Bytes, TotalBytes, BytesPerSecond int64
-	// Remaining is the estimated time until the end, or 0 if it is unknown.
+	// Remaining is the estimated time remaining, or 0 if unknown.
 	Remaining time.Duration
 	// Retries counts the interruptions of the transfer, by reason.
 	Retries map[string]int
-	// Error is the cause of the failure, or else of the last retry.
+	// Error is the error that failed the transfer or caused the last retry.
 	Error string
 }
 

@@ -63,7 +63,7 @@ func TestSnapshotGetsExactlyOneReport(t *testing.T) {
 			f := connected(t)
 			test.send(f)
 			f.expect(f.snapshots, fmt.Sprint("3/0/3 ", test.received))
-			// A second report would precede that of the next snapshot.
+			// A duplicate report would arrive before the next snapshot's report.
 			f.Send([]message{{msgSnap, 5, "next"}})
 			f.events <- finished + strings.Replace(finished, "3", "5", 1)
 			f.expect(f.snapshots, "5/0/5 true")

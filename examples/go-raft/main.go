@@ -1,5 +1,5 @@
-// A replicated key-value store on go.etcd.io/raft, with its log on disk. Its members talk to each other through rafthttp
-// sidecars only. docs/guides/your-raft-library.md starts three of them.
+// A replicated key-value store built on go.etcd.io/raft, with a persistent log. Members communicate only through
+// rafthttp sidecars. See docs/guides/your-raft-library.md for how to run a cluster.
 package main
 
 import (
@@ -20,7 +20,7 @@ func main() {
 		"PUT /kv/{name}": func(ctx context.Context, key, value string) (string, error) {
 			return s.propose(ctx, command{Key: key, Value: value, IsWrite: true})
 		},
-		// A read goes through the log too, so that it sees every write before it.
+		// Reads go through the log to be linearizable.
 		"GET /kv/{name...}": func(ctx context.Context, key, _ string) (string, error) {
 			return s.propose(ctx, command{Key: key})
 		},
@@ -32,7 +32,7 @@ func main() {
 	s.handOver()
 }
 
-// must ends the process if there is an error. A member whose disk fails must not go on.
+// must exits the process on error. A member must not continue after a disk failure.
 func must[T any](value T, err error) T {
 	if err != nil {
 		log.Fatal(err)

@@ -23,21 +23,21 @@ import (
 const (
 	tick    = 100 * time.Millisecond
 	timeout = 5 * time.Second
-	// There is a snapshot after so many entries. A follower that is a tenth of them behind needs none.
+	// The number of entries between snapshots. A tenth of them are retained for lagging followers.
 	snapshotEvery = 1000
 	noGroup       = 0
-	// Per follower. More would overflow the sidecar's queue, and Raft would send the dropped entries again.
+	// The in-flight limit per follower. A higher limit would overflow the sidecar's queue and cause retransmissions.
 	maxInflightBytes = 8 << 20
 )
 
-// A command is what an entry of the log has.
+// A command is the payload of a log entry.
 type command struct {
 	ID         uint64
 	Key, Value string
 	IsWrite    bool
 }
 
-// state is what all members have alike.
+// state is the replicated state machine.
 type state struct {
 	Keys    map[string]string
 	URLs    map[uint64][]string
@@ -50,16 +50,17 @@ type store struct {
 	storage *raft.MemoryStorage
 	wal     *wal.Log
 	members *raftpb.ConfState
-	waiting sync.Map // By the ID of what was proposed, a chan string for the result.
+	waiting sync.Map // Maps proposal IDs to result channels (chan string).
 
-	// SIGTERM and the sidecar's event may come together. A second transfer would make two members campaign.
+	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would
+	// make two members campaign.
 	handingOver sync.Mutex
 
-	mutex   sync.Mutex // Guards what follows.
+	mutex   sync.Mutex // Guards the fields below.
 	state   state
 	applied uint64
 	lead    uint64
-	// Closed and replaced when a leader is lost. What was on its way to that leader may be lost too.
+	// Closed and replaced when the leader is lost, because proposals forwarded to it may be lost too.
 	leaderLost chan struct{}
 }
 
@@ -82,7 +83,7 @@ func open(id uint64, urls map[uint64][]string, folder string, join bool) *store 
 	return s
 }
 
-// run is the only one who writes to the disk and changes the state.
+// run is the Raft loop. Only this goroutine writes to disk and modifies the state.
 func (s *store) run(config sidecar.Config) {
 	client := must(etcdraft.Start(config, s.node))
 	s.setPeers(client)
@@ -102,7 +103,7 @@ func (s *store) run(config sidecar.Config) {
 			for _, entry := range ready.CommittedEntries {
 				if s.apply(entry) {
 					s.setPeers(client)
-					// A new member takes only a snapshot that has it as a member.
+					// A new member only accepts a snapshot whose configuration includes it.
 					isSnapshotDue = true
 				}
 			}
@@ -110,7 +111,7 @@ func (s *store) run(config sidecar.Config) {
 				s.setLeader(ready.Lead)
 			}
 			s.node.Advance()
-			// Not earlier: until then Raft may read the committed entries again, when it wants to be elected.
+			// Compact only after Advance. Until then, Raft may reread the committed entries when it campaigns.
 			if isSnapshotDue || s.applied >= must(s.storage.FirstIndex())+snapshotEvery {
 				s.makeSnapshot()
 			}
@@ -118,7 +119,7 @@ func (s *store) run(config sidecar.Config) {
 	}
 }
 
-// apply returns whether the entry changes the members.
+// apply applies an entry and reports whether it changed the membership.
 func (s *store) apply(entry *raftpb.Entry) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -135,7 +136,7 @@ func (s *store) apply(entry *raftpb.Entry) bool {
 		s.done(change.GetId(), "")
 		return true
 	}
-	// A new leader begins with an empty entry.
+	// Skip the empty entry that each new leader appends.
 	if len(entry.Data) > 0 {
 		var c command
 		must(0, json.Unmarshal(entry.Data, &c))
@@ -167,7 +168,7 @@ func (s *store) setLeader(lead uint64) {
 	s.lead = lead
 }
 
-// setPeers gives the sidecar the members that are in the log.
+// setPeers sends the current membership to the sidecar.
 func (s *store) setPeers(client *etcdraft.Client) {
 	client.SetPeers(sidecar.Peers{URLs: s.state.URLs, Removed: s.state.Removed})
 }
@@ -189,7 +190,8 @@ func (s *store) restore(snapshot *raftpb.Snapshot) {
 	}
 }
 
-// propose returns the value that the key has when the command is applied here. Without a key, these are all, as JSON.
+// propose proposes a command and returns the key's value once it is applied locally. An empty key returns all pairs as
+// JSON.
 func (s *store) propose(ctx context.Context, c command) (string, error) {
 	return s.await(ctx, func(ctx context.Context, id uint64) error {
 		c.ID = id
@@ -197,7 +199,7 @@ func (s *store) propose(ctx context.Context, c command) (string, error) {
 	})
 }
 
-// changeMember adds a member with a URL, or removes one if that is empty.
+// changeMember adds a member, or removes it if url is empty.
 func (s *store) changeMember(ctx context.Context, hex, url string) (string, error) {
 	member, err := server.ParseID(hex)
 	if err != nil {
@@ -213,7 +215,7 @@ func (s *store) changeMember(ctx context.Context, hex, url string) (string, erro
 	})
 }
 
-// await proposes something with an ID of its own, and waits until it is applied.
+// await calls propose with a new proposal ID and waits until the proposal is applied.
 func (s *store) await(ctx context.Context, propose func(context.Context, uint64) error) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -244,7 +246,7 @@ func (s *store) transfer(ctx context.Context, hex, _ string) (string, error) {
 	return "", err
 }
 
-// handOver transfers the leadership, if this member has it.
+// handOver transfers leadership if this member is the leader.
 func (s *store) handOver() {
 	s.handingOver.Lock()
 	defer s.handingOver.Unlock()

@@ -1,14 +1,15 @@
-// The smallest node that talks to a rafthttp sidecar, with Go's standard library and the raftpb of etcd's raft 3.7. (Up to 3.6
-// a message's fields are values, not pointers, and it has m.Marshal and m.Unmarshal of its own.)
+// A minimal node that talks to a rafthttp sidecar using only the standard library and raftpb from etcd's raft 3.7. (In
+// 3.6 and earlier, message fields are values rather than pointers, and messages have Marshal and Unmarshal methods.)
 //
 //	go run . [-node http://127.0.0.1:2381] [-beats N]
 //
-// Sends a heartbeat to every peer each half second and responds to those that come; where your Raft would be, it prints. It waits
-// for a sidecar that is away. With -beats it ends when N of its own have received a response; when its member has been removed from
-// the cluster, it ends with status 3. Messages are frames both ways, a u64 length, big-endian, and a raftpb.Message, in one
-// request each that lasts as long as the program.
+// The node sends a heartbeat to every peer twice per second, responds to incoming heartbeats, and prints each message
+// instead of passing it to Raft. It retries while the sidecar is unavailable. With -beats, it exits after N heartbeat
+// responses. It exits with status 3 if its member is removed from the cluster. Each direction uses one streaming
+// request of frames: a big-endian uint64 length followed by a raftpb.Message.
 //
-// It shows only the wire format. A real node must also follow docs/reference/verify-node.md, as clients/go does.
+// This example shows only the wire format. A real node must also follow docs/reference/verify-node.md, as clients/go
+// does.
 package main
 
 import (
@@ -70,7 +71,7 @@ func (n *node) beat(number int) error {
 	return nil
 }
 
-// step is where your Raft would be.
+// step handles a received message. A real node would pass it to Raft.
 func (n *node) step(m *raftpb.Message) {
 	fmt.Printf("got %s from %x\n", m.GetType(), m.GetFrom())
 	switch m.GetType() {
@@ -87,7 +88,7 @@ func (n *node) happened(name string, data map[string]any) {
 		run, _ := data["run"].(string)
 		fmt.Println("run", run)
 		if n.run != "" && n.run != run {
-			// Set your peers again (PUT /v1/peers), and tell Raft that the snapshots under way have failed.
+			// A real node would resend its peers (PUT /v1/peers) and report in-flight snapshots as failed.
 			fmt.Println("the sidecar was started again")
 		}
 		n.run = run
@@ -97,7 +98,7 @@ func (n *node) happened(name string, data map[string]any) {
 	}
 }
 
-// send writes what there is to send into one request; it returns when the sidecar ends that.
+// send streams outgoing messages in one request until the sidecar closes it.
 func (n *node) send() error {
 	body, frames := io.Pipe()
 	ended := make(chan error, 1)
@@ -126,7 +127,7 @@ func (n *node) send() error {
 	}
 }
 
-// read gives step what comes, until the sidecar ends, or a newer reader takes over.
+// read passes incoming messages to step until the sidecar stops or a newer reader replaces this one.
 func (n *node) read() error {
 	response, err := n.get("/v1/messages?snapshot-data=inline")
 	if err != nil {
@@ -139,7 +140,7 @@ func (n *node) read() error {
 		if err := binary.Read(in, binary.BigEndian, &length); err != nil {
 			return err
 		}
-		data := make([]byte, length) // A snapshot can have any size.
+		data := make([]byte, length) // Snapshots have no size limit.
 		if _, err := io.ReadFull(in, data); err != nil {
 			return err
 		}
@@ -151,7 +152,7 @@ func (n *node) read() error {
 	}
 }
 
-// listen hears what Raft wants to know besides messages, until the sidecar ends.
+// readEvents handles server-sent events until the sidecar closes the response.
 func (n *node) listen() error {
 	response, err := n.get("/v1/events")
 	if err != nil {
@@ -184,7 +185,7 @@ func again(what string, do func() error) {
 
 func said(response *http.Response) error {
 	defer response.Body.Close()
-	words, _ := io.ReadAll(response.Body) // whatever there is
+	words, _ := io.ReadAll(response.Body) // A partial body is good enough for an error message.
 	return fmt.Errorf("%s %s", response.Status, words)
 }
 

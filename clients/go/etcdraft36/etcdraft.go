@@ -1,5 +1,5 @@
-// Package etcdraft36 connects a node of go.etcd.io/raft 3.6 to its peers through a rafthttp sidecar. It is used like etcdraft,
-// which is for 3.7. In 3.6 messages are values, and write themselves.
+// Package etcdraft36 connects a go.etcd.io/raft 3.6 node to its peers through a rafthttp sidecar. It has the same API
+// as etcdraft, which supports raft 3.7, except that messages are passed by value.
 package etcdraft36
 
 import (
@@ -10,28 +10,28 @@ import (
 	"rafthttp.dev/sidecar"
 )
 
-// Node is the part of raft.Node that the client calls.
+// Node is the subset of raft.Node that the client calls.
 type Node interface {
 	Step(context.Context, raftpb.Message) error
 	ReportUnreachable(id uint64)
 	ReportSnapshot(id uint64, status raft.SnapshotStatus)
 }
 
-// Client is what Start returns.
+// Client is a sidecar client for raftpb messages.
 type Client = sidecar.Client[raftpb.Message]
 
-// Start begins to send a node's messages and to give it those of its peers, now or as soon as there is a sidecar.
+// Start returns a client for node that connects as soon as the sidecar is available.
 func Start(config sidecar.Config, node Node) (*Client, error) {
 	return sidecar.Start(config, codec{}, adapter{node})
 }
 
-// Envelope is a message of one of many groups.
+// Envelope is a Raft message together with its group and remote member.
 type Envelope = sidecar.Envelope[raftpb.Message]
 
-// Groups is a node with replicas of many groups, usually a raft.RawNode for each.
+// Groups is a multi-group node, which usually runs one raft.RawNode per group.
 type Groups = sidecar.Groups[raftpb.Message]
 
-// StartGroups is Start for a node with many groups. Give client.SendGroups their messages.
+// StartGroups is like Start but for a multi-group node. Send its messages with Client.SendGroups.
 func StartGroups(config sidecar.Config, groups Groups) (*Client, error) {
 	return sidecar.StartGroups(config, codec{}, groups)
 }

@@ -28,14 +28,15 @@ const (
 	timeout = 3 * time.Minute
 )
 
-// A replica is a Raft node of a two-member group. Only member 1 campaigns.
+// A replica is a Raft node in a two-member group. Only member 1 campaigns.
 type replica struct {
 	raft.Node
 	storage *raft.MemoryStorage
-	applied atomic.Int64 // The number of proposals.
+	applied atomic.Int64 // The number of applied proposals.
 }
 
-// newReplica gives member 1 a log that begins with a snapshot, and member 2 none, so that the snapshot has to travel.
+// newReplica creates a replica. Member 1 starts from a snapshot and member 2 starts empty, which forces a snapshot
+// transfer.
 func newReplica(t *testing.T, member uint64) *replica {
 	r := &replica{storage: raft.NewMemoryStorage()}
 	if member == 1 {
@@ -43,7 +44,7 @@ func newReplica(t *testing.T, member uint64) *replica {
 		check(t, r.storage.ApplySnapshot(raftpb.Snapshot{Metadata: metadata}))
 		check(t, r.storage.SetHardState(raftpb.HardState{Term: 1, Commit: 1}))
 	}
-	// One entry per message, and a window that is larger than the client's backlog for a group.
+	// Send one entry per message, with an in-flight window larger than the client's per-group backlog.
 	r.Node = raft.RestartNode(&raft.Config{ID: member, ElectionTick: 1 << 20, HeartbeatTick: 1, Storage: r.storage,
 		MaxSizePerMsg: 1, MaxCommittedSizePerReady: 1 << 20, MaxInflightMsgs: 1 << 20,
 		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}})
@@ -80,7 +81,7 @@ func (r *replica) start(t *testing.T, send func([]raftpb.Message)) {
 	}()
 }
 
-// elect campaigns until a request for a vote and its response get through: the sidecars may still be connecting.
+// elect campaigns until the replica is elected. It retries because the sidecars may still be connecting.
 func (r *replica) elect(t *testing.T) {
 	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); {
 		check(t, r.Campaign(context.Background()))
@@ -92,12 +93,12 @@ func (r *replica) elect(t *testing.T) {
 	t.Fatal("no leader within ", timeout)
 }
 
-// groups is a member with several groups.
+// groups is a member that hosts several groups.
 type groups struct {
 	replicas map[uint64]*replica
-	// Group 1 takes no messages while this is locked.
+	// Holding this lock blocks delivery to group 1.
 	stall sync.RWMutex
-	// While this is set, Raft learns of no loss.
+	// If set, loss reports are not passed to Raft.
 	ignoresReports atomic.Bool
 	hasDropped     atomic.Bool
 }
@@ -123,7 +124,7 @@ func startGroups(t *testing.T, member uint64) *groups {
 	return g
 }
 
-// Write takes the client's log, which is the only place where it mentions the received messages that it drops.
+// Write scans the client's log, which is the only place where dropped incoming messages are visible.
 func (g *groups) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "backlog is full") {
 		g.hasDropped.Store(true)

@@ -1,4 +1,4 @@
-//! Requests to the sidecar, each on a connection of its own.
+//! The HTTP client for the sidecar's API. Each request uses a new connection.
 
 use std::error::Error as AnyError;
 use std::fs;
@@ -21,12 +21,12 @@ use crate::config::Config;
 use crate::dialer::{BUFFER_BYTES, Dialer};
 use crate::error::Error;
 
-/// The size of a write. Small messages are batched up to it.
+/// The target size of a write. Small messages are batched up to this size.
 pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
-/// An error has one line, and the status of many peers a few hundred KiB.
+/// Error responses are one line, and the status of a large cluster is a few hundred KiB.
 const MAX_TEXT_BYTES: usize = 16 << 20;
 
 pub(crate) struct Api {
@@ -39,7 +39,7 @@ impl Api {
         Ok(Api { dialer: Dialer::new(config)?, token_file: config.token_file.clone() })
     }
 
-    /// Makes a request. A response that refuses it is an error.
+    /// Sends a request. Returns `Error::Status` for a non-2xx response.
     pub async fn request<B>(
         &self,
         method: Method,
@@ -67,7 +67,7 @@ impl Api {
             .handshake(TokioIo::new(stream))
             .await
             .map_err(with_causes)?;
-        // How it ends is told to the request too.
+        // Connection errors also surface through the request, so the result can be ignored.
         let connection = Connection(tokio::spawn(async move { drop(connection.await) }));
         let response = sender.send_request(request).await.map_err(with_causes)?;
         let status = response.status();
@@ -83,12 +83,12 @@ impl Api {
         Err(Error::Refused { status: status.as_u16(), text })
     }
 
-    /// Opens a streaming response. Only its headers have a timeout.
+    /// Opens a streaming response. The timeout applies only to the response headers.
     pub async fn get(&self, path: &str) -> Result<ResponseBody, Error> {
         timeout(ASK_TIMEOUT, self.request(Method::GET, path, &[], Empty::new())).await.map_err(io::Error::from)?
     }
 
-    /// Makes a short request, with or without JSON, and returns the text of the response.
+    /// Sends a short request with an optional JSON body and returns the response body.
     pub async fn ask(&self, method: Method, path: &str, json: &str) -> Result<Bytes, Error> {
         let headers = [(CONTENT_TYPE.as_str(), "application/json")];
         let headers = if json.is_empty() { &headers[..0] } else { &headers };
@@ -98,7 +98,7 @@ impl Api {
     }
 }
 
-/// The path of a received snapshot's separate data.
+/// Returns the URL path of a received snapshot's separate data.
 pub(crate) fn snapshot_path(group: u64, term: u64, index: u64) -> String {
     match group {
         0 => format!("/v1/snapshots/{term}-{index}"),
@@ -106,7 +106,7 @@ pub(crate) fn snapshot_path(group: u64, term: u64, index: u64) -> String {
     }
 }
 
-/// Ends when it is dropped.
+/// Aborts the connection task on drop.
 struct Connection(JoinHandle<()>);
 
 impl Drop for Connection {
@@ -122,7 +122,7 @@ pub(crate) struct ResponseBody {
 }
 
 impl ResponseBody {
-    /// The next piece of the body, or none at its end.
+    /// Returns the next chunk, or `None` at the end of the body.
     pub async fn piece(&mut self) -> Result<Option<Bytes>, Error> {
         while let Some(frame) = self.body.frame().await {
             if let Ok(piece) = frame.map_err(with_causes)?.into_data() {
@@ -132,20 +132,20 @@ impl ResponseBody {
         Ok(None)
     }
 
-    /// Exactly so many bytes.
+    /// Reads exactly `length` bytes.
     pub async fn take(&mut self, length: usize) -> Result<Bytes, Error> {
         while self.buffer.len() < length {
             self.more().await?;
         }
         let bytes = self.buffer.split_to(length).freeze();
         if length > 16 * BUFFER_BYTES {
-            // The remainder would keep the large allocation alive.
+            // Copy the remainder so that it does not keep the large allocation alive.
             self.buffer = BytesMut::from(&self.buffer[..]);
         }
         Ok(bytes)
     }
 
-    /// The next line, without its end.
+    /// Reads the next line and strips the line terminator.
     pub async fn line(&mut self) -> Result<String, Error> {
         loop {
             if let Some(length) = self.buffer.iter().position(|&byte| byte == b'\n') {
@@ -174,7 +174,7 @@ impl ResponseBody {
     }
 }
 
-/// hyper's errors keep what has happened in their sources.
+/// Appends the source chain to the message, because hyper's top-level errors omit the cause.
 fn with_causes(error: hyper::Error) -> io::Error {
     let mut text = error.to_string();
     let mut source = error.source();

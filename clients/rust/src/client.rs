@@ -1,4 +1,4 @@
-//! The node's side of the client.
+//! The public client API.
 
 use std::io::{self, Read};
 use std::sync::mpsc::Receiver;
@@ -17,11 +17,12 @@ use crate::error::{Error, Stop};
 use crate::session::Shared;
 use crate::snapshot::Snapshots;
 
-/// Sends a node's messages, and queues those of its peers until the node takes them.
+/// Sends a node's messages and queues incoming messages until the node retrieves them.
 ///
-/// The client keeps one session with the sidecar, on a thread of its own. When any request of the session ends, or the process
-/// was suspended for 4 s, the client discards its queues in both directions, reports the losses to Raft, and reconnects after
-/// 100 ms to 1 s. All methods may be called from any thread.
+/// The client maintains one session with the sidecar on a dedicated thread. If any request in the
+/// session terminates, or the process is suspended for 4 s, the client discards its queues in both
+/// directions, reports the losses to Raft, and reconnects after 100 ms to 1 s. All methods are
+/// thread-safe.
 pub struct Client {
     pub(crate) shared: Arc<Shared>,
     snapshots: Snapshots,
@@ -30,9 +31,11 @@ pub struct Client {
 }
 
 impl Client {
-    /// Connects in the background, now or as soon as there is a sidecar. Fails only if the configuration is invalid.
+    /// Starts a client that connects in the background as soon as the sidecar is available. Fails
+    /// only if the configuration is invalid.
     ///
-    /// `wake` is called when there is something to [deliver](Client::deliver): once, until that is done. It must not block.
+    /// `wake` is called when messages or reports become available, and not again until the next
+    /// call to [`deliver`](Client::deliver). It must not block.
     pub fn start(config: Config, wake: impl Fn() + Send + Sync + 'static) -> Result<Client, Error> {
         let shared = Arc::new(Shared::new(config, Box::new(wake))?);
         let runtime = Builder::new_current_thread().enable_all().build()?;
@@ -47,24 +50,28 @@ impl Client {
         Ok(client)
     }
 
-    /// Sends messages to the members in their `to` fields. Never blocks. A MsgSnapshot may have any size.
+    /// Sends each message to the member in its `to` field. Never blocks. MsgSnapshot messages have
+    /// no size limit.
     ///
-    /// Heartbeats, votes and responses overtake queued entries. Messages are dropped if there is no session, or if 4,096 messages
-    /// or 32 MiB are queued for their peer. The next [`deliver`](Client::deliver) reports the drops to the node.
+    /// Heartbeats, votes and responses are sent ahead of queued entries. Messages are dropped while
+    /// the client is disconnected, or if 4,096 messages or 32 MiB are queued for the peer. The next
+    /// call to [`deliver`](Client::deliver) reports the drops to the node.
     pub fn send(&self, messages: Vec<Message>) {
         self.send_groups(messages.into_iter().map(|message| Envelope { group: 0, member: 0, message }));
     }
 
-    /// As [`send`](Client::send), for messages of groups.
+    /// Like [`send`](Client::send), but for group messages.
     ///
-    /// Each group has a queue of its own, and they share the connection by bytes. A group that floods loses only its own messages.
+    /// Each group has its own queue and a fair share of the bandwidth, so an overloaded group loses
+    /// only its own messages.
     pub fn send_groups(&self, envelopes: impl IntoIterator<Item = Envelope>) {
         envelopes.into_iter().for_each(|envelope| self.shared.outbox.send(envelope));
     }
 
-    /// Passes the received messages to the node in order, and reports drops and the results of snapshots.
+    /// Steps the received messages into the node in order, and reports drops and snapshot results.
     ///
-    /// Forwarded proposals wait until there is a leader, because raft-rs would drop them. An error means that the node must stop.
+    /// Forwarded proposals are held until there is a leader, because raft-rs would drop them. If
+    /// this returns an error, the node must stop.
     pub fn deliver<S: Storage>(&self, node: &mut RawNode<S>) -> Result<(), Stop> {
         let arrivals = self.shared.inbox.take()?;
         for peer in arrivals.unreachable {
@@ -90,16 +97,17 @@ impl Client {
         Ok(())
     }
 
-    /// Rejections are normal in Raft, and the sender retries.
+    /// Steps a message. Rejections are normal in Raft and are only logged; the sender retries.
     fn step<S: Storage>(&self, node: &mut RawNode<S>, message: Message) {
         if let Err(reason) = node.step(message) {
             debug!(self.shared.log, "Raft rejected a message: {reason}");
         }
     }
 
-    /// Returns the received messages and reports. A node with many groups calls this instead of [`deliver`](Client::deliver).
+    /// Returns the received messages and reports. Multi-group nodes call this instead of
+    /// [`deliver`](Client::deliver).
     ///
-    /// An error means that the node must stop.
+    /// If this returns an error, the node must stop.
     pub fn take_arrivals(&self) -> Result<Arrivals, Stop> {
         let mut arrivals = self.shared.inbox.take()?;
         let proposals = self.shared.inbox.take_proposals().into_iter();
@@ -107,13 +115,16 @@ impl Client {
         Ok(arrivals)
     }
 
-    /// Sets the desired peers. Never blocks: the client retries until the sidecar has them, and sets them again in every session.
+    /// Sets the desired peers. Never blocks: the client retries until the sidecar accepts the set,
+    /// and sends it again after each reconnect.
     ///
-    /// `peers` contains the peer URLs of each member. The sidecar tells the `removed` members to stop. Both may include the local
-    /// member. Messages to a new peer wait until the sidecar has it.
+    /// `peers` contains each member's peer URLs. The sidecar notifies the `removed` members of
+    /// their removal. Both may include the local member. Messages to a new peer are held until the
+    /// sidecar has added the peer.
     ///
-    /// The receiver, which may be dropped, gets `Ok` when the sidecar has this set or a later one. If the set is invalid, the
-    /// receiver and the log get the error, and the previous set applies.
+    /// The returned channel yields `Ok` once the sidecar accepts this set or a later one, and may
+    /// be dropped. If the set is invalid, the error is logged and sent to the channel, and the
+    /// previous set remains in effect.
     pub fn set_peers(
         &self,
         peers: impl IntoIterator<Item = (u64, Vec<String>)>,
@@ -186,14 +197,14 @@ impl Client {
         self.snapshots.receive(group, term, index, read)
     }
 
-    /// The number of outgoing messages that the client has dropped.
+    /// Returns the number of outgoing messages that the client has dropped.
     pub fn dropped(&self) -> u64 {
         self.shared.outbox.dropped()
     }
 }
 
 impl Drop for Client {
-    /// Ends the session. Queued messages are dropped.
+    /// Closes the session and discards queued messages.
     fn drop(&mut self) {
         self.sessions.abort();
     }

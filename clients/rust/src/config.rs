@@ -9,29 +9,32 @@ use slog::Logger;
 use crate::envelope::SeparateSnapshot;
 use crate::progress::SnapshotProgress;
 
-/// The sidecar to connect to, and the optional listeners.
+/// Connection settings and optional listeners for a client.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Where the sidecar listens for its node (`--listen-node`): `http(s)://HOST:PORT` or `unix:/PATH`.
+    /// The sidecar's `--listen-node` address: `http(s)://HOST:PORT` or `unix:/PATH`.
     pub url: String,
-    /// The ID of the node. The sidecar must have the same.
+    /// The local member ID. Must match the sidecar's.
     pub member: u64,
-    /// The ID of the node's cluster. The sidecar must have the same.
+    /// The cluster ID. Must match the sidecar's.
     pub cluster: u64,
-    /// The sidecar's `--node-token-file`, if it has one. The file is read for each request.
+    /// The path of the sidecar's `--node-token-file`, if any. The file is read for each request.
     pub token_file: Option<PathBuf>,
-    /// The CA that has issued the sidecar's certificate, PEM. A URL that begins with https needs it. The file is read for each
-    /// connection.
+    /// A PEM file containing the CA that issued the sidecar's certificate. Required for https URLs.
+    /// The file is read for each connection.
     pub ca_file: Option<PathBuf>,
-    /// Gets the progress of each snapshot with data that is sent or received, about once per second, unless the channel is full.
+    /// Receives progress updates for inbound and outbound snapshot transfers, about once per
+    /// second. Updates are dropped if the channel is full.
     pub snapshot_progress: Option<SyncSender<SnapshotProgress>>,
-    /// Gets a value when the sidecar begins to shut down, unless the channel is full. The sidecar carries messages until the
-    /// client is dropped or its grace period ends, so a leader should transfer its leadership now.
+    /// Notified when the sidecar begins to shut down, unless the channel is full. The sidecar keeps
+    /// forwarding messages until the client is dropped or the grace period expires, so a leader
+    /// should transfer leadership at this point.
     pub draining: Option<SyncSender<()>>,
-    /// Opts in to separate snapshot data: a MsgSnapshot whose data is stored at the sidecar goes to this channel instead of to
-    /// the node. If the channel is full, the snapshot is dropped. By default, such data arrives inside the message.
+    /// Enables separate snapshot data. A MsgSnapshot whose data is stored at the sidecar is sent to
+    /// this channel instead of the node, or dropped if the channel is full. By default, the data is
+    /// delivered inside the message.
     pub separate_snapshots: Option<SyncSender<SeparateSnapshot>>,
-    /// Receives outages and the reasons for dropped messages, rate-limited.
+    /// The logger for outages and dropped messages. Warnings are rate-limited.
     pub log: Logger,
 }
 

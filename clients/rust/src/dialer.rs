@@ -14,7 +14,8 @@ use crate::error::Error;
 #[cfg(feature = "tls")]
 use crate::tls;
 
-/// Limits the buffers of the socket and of hyper, in which a heartbeat cannot overtake entries. Linux would allow megabytes.
+/// Caps the socket and hyper buffers, because heartbeats cannot overtake entries that are already
+/// buffered. Linux would otherwise grow socket buffers to several megabytes.
 pub(crate) const BUFFER_BYTES: usize = 128 << 10;
 
 pub(crate) struct Dialer {
@@ -71,7 +72,8 @@ impl Dialer {
 
 async fn tcp(address: &str) -> io::Result<TcpStream> {
     let stream = TcpStream::connect(address).await?;
-    // While nobody listens at a local port, the kernel may choose it as the source, and TCP connects it to itself.
+    // Detect a TCP self-connect: the kernel may pick an unused local destination port as the source
+    // port.
     if stream.local_addr()? == stream.peer_addr()? {
         return Err(io::ErrorKind::ConnectionRefused.into());
     }

@@ -1,52 +1,54 @@
-//! Messages with their addresses, as the node sees them.
+//! Message addressing and delivery types.
 
 use std::collections::BTreeSet;
 
 use raft::SnapshotStatus;
 use raft::eraftpb::Message;
 
-/// A message of one of many Raft groups, with the member at the other end.
+/// A Raft message together with its group and remote member.
 ///
-/// Inside a group, the message's `from` and `to` are replica IDs, which need not be member IDs.
+/// Within a group, the message's `from` and `to` are replica IDs, which may differ from member IDs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Envelope {
     /// 1 or more. With 0 the message belongs to no group, as one of `Client::send`, and `member` is not used.
     pub group: u64,
-    /// The addressee when sending, and the authenticated sender when receiving.
+    /// The recipient when sending, or the authenticated sender when receiving.
     pub member: u64,
-    /// Arrives unchanged.
+    /// The Raft message, which is delivered unmodified.
     pub message: Message,
 }
 
-/// Where a message goes.
+/// The destination of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Address {
-    /// The process.
+    /// The ID of the member that hosts the replica.
     pub member: u64,
-    /// The group, or 0 for none.
+    /// The group ID, or 0 for an ungrouped message.
     pub group: u64,
-    /// The message's `to`.
+    /// The replica ID from the message's `to` field.
     pub replica: u64,
 }
 
 impl Address {
-    /// Without a group or a member, the replica is the member.
+    /// Creates an address. If `group` or `member` is 0, the replica ID is used as the member ID.
     pub(crate) fn new(member: u64, group: u64, replica: u64) -> Address {
         Address { member: if group == 0 || member == 0 { replica } else { member }, group, replica }
     }
 }
 
-/// What has arrived for a node with many groups.
+/// The messages and reports received for a multi-group node.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Arrivals {
-    /// The messages of all groups, also of those that the node has never heard of. Those of one group are in their order.
+    /// The messages for all groups, including groups unknown to the node. Order is preserved within
+    /// each group.
     pub messages: Vec<Envelope>,
-    /// The members to which messages were probably lost. That concerns all groups with a replica there.
+    /// The members to which messages were probably lost. Applies to every group with a replica on
+    /// such a member.
     pub unreachable: BTreeSet<u64>,
-    /// Member and group of messages that were dropped, although the member can be reached.
+    /// The (member, group) pairs for which messages were dropped although the member is reachable.
     pub dropped: BTreeSet<(u64, u64)>,
-    /// How snapshots have ended, once for each that was sent.
+    /// The snapshot results, one for each snapshot sent.
     pub snapshots: Vec<(Address, SnapshotStatus)>,
 }
 
@@ -56,8 +58,8 @@ pub struct Arrivals {
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct SeparateSnapshot {
-    /// The MsgSnapshot.
+    /// The MsgSnapshot and its addressing.
     pub envelope: Envelope,
-    /// The size of the data.
+    /// The size of the separate data in bytes.
     pub data_bytes: u64,
 }

@@ -1,52 +1,52 @@
-//! The errors of the client.
+//! Error types.
 
 use std::io;
 
-/// Why a request to the sidecar has failed.
+/// An error returned by the client.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The configuration cannot be used.
+    /// The configuration is invalid.
     #[error("{0}")]
     Config(String),
     /// The sidecar rejected the request.
     #[error("the sidecar responded with {status}: {text}")]
     Refused {
-        /// The status of HTTP.
+        /// The HTTP status code.
         status: u16,
-        /// What the sidecar says is wrong.
+        /// The sidecar's error message.
         text: String,
     },
-    /// There is no connection, or it has ended.
+    /// An I/O error occurred, such as a failed or lost connection.
     #[error("{0}")]
     Io(#[from] io::Error),
-    /// The node has to stop.
+    /// The node must stop.
     #[error("{0}")]
     Stop(#[from] Stop),
 }
 
-/// Why the node has to stop. Nothing is sent or received any more.
+/// The reason why the node must stop. The client no longer sends or receives messages.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Stop {
-    /// The member has been removed from its cluster. It must not come back with the same ID.
-    #[error("this member has been removed from the cluster, as member {reported_by:x} says: {reason}")]
+    /// The member was removed from the cluster. Its ID must not be reused.
+    #[error("this member has been removed from the cluster, as member {told_by:x} says: {reason}")]
     Removed {
-        /// The member that says so.
-        reported_by: u64,
-        /// What that member says.
+        /// The member that reported the removal.
+        told_by: u64,
+        /// The reason given by the reporting member.
         reason: String,
     },
-    /// The sidecar is that of another member.
+    /// The sidecar belongs to another member.
     #[error("the sidecar at {url} is that of member {member:x} in cluster {cluster:x}: expected {expected}")]
     WrongSidecar {
-        /// The URL of the sidecar.
+        /// The sidecar's URL.
         url: String,
-        /// Whose sidecar it is.
+        /// The sidecar's member ID.
         member: u64,
-        /// The cluster of that member.
+        /// The sidecar's cluster ID.
         cluster: u64,
-        /// The member and the cluster of the configuration.
+        /// A description of the configured member and cluster.
         expected: String,
     },
 }

@@ -1,4 +1,4 @@
-//! The sidecar's status and events.
+//! Parses the sidecar's status and handles its event stream.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -60,7 +60,7 @@ impl EventHandler {
         EventHandler { inbox, outbox, drop_log: ThrottledLog::new(log), snapshot_log: ThrottledLog::new(log) }
     }
 
-    /// An error ends the session.
+    /// Handles one event. Returning an error terminates the session.
     pub fn handle(&self, Event { name, data }: &Event, config: &Config) -> Result<(), Error> {
         match name.as_str() {
             "unreachable" => {
@@ -99,7 +99,8 @@ impl EventHandler {
                     let _ = listener.try_send(());
                 }
             }
-            // The missed events may include reports, which the end of the session replaces.
+            // The missed events may include reports. Restarting the session reports all pending
+            // messages as lost.
             "missed" => return Err(io::Error::other(format!("missed {} events", data["events"])).into()),
             "member-removed" => {
                 return Err(Stop::Removed {
@@ -130,7 +131,7 @@ fn id(data: &Value, name: &str) -> Result<u64, Error> {
         .map_err(|_| io::Error::other(format!("invalid {name} in {data}: expected a hexadecimal ID")).into())
 }
 
-/// Parses a group or replica ID; 0 if it is absent.
+/// Parses a group or replica ID. Returns 0 if the ID is absent.
 fn decimal(id: &Value) -> Result<u64, Error> {
     id.as_str().unwrap_or("0").parse().map_err(|_| io::Error::other(format!("invalid decimal ID {id}")).into())
 }

@@ -1,4 +1,4 @@
-//! A byte-bounded queue that peers and groups share.
+//! A byte-bounded queue shared fairly between peers and groups.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, VecDeque};
@@ -7,11 +7,11 @@ use bytes::Bytes;
 
 use crate::envelope::Address;
 
-/// The limit of one flow: as many as the sidecar queues for a peer.
+/// The message limit per flow. Matches the sidecar's per-peer limit.
 pub(crate) const MAX_MESSAGES: usize = 4096;
-/// Added to the size of each message, so that many small ones are bounded too.
+/// Added to each message's size so that the byte limit also bounds small messages.
 pub(crate) const MESSAGE_OVERHEAD_BYTES: usize = 256;
-/// What a flow may write in one turn.
+/// The number of bytes that a flow may write per round.
 const QUANTUM_BYTES: usize = 16 << 10;
 
 pub(crate) struct QueuedMessage {
@@ -26,10 +26,10 @@ impl QueuedMessage {
     }
 }
 
-/// A member and a group.
+/// A (member, group) pair.
 type FlowId = (u64, u64);
 
-/// The messages to one member in one group, in order.
+/// The FIFO queue for one member and group.
 #[derive(Default)]
 struct Flow {
     messages: VecDeque<QueuedMessage>,
@@ -37,18 +37,19 @@ struct Flow {
     deficit: usize,
 }
 
-/// Flows share the output by bytes (deficit round robin). A flow may fill half of the queue. When the whole queue is full, the
-/// longest backlogs lose their newest messages.
+/// Schedules flows by deficit round robin. One flow may use up to half the capacity. When the queue
+/// is full, the newest messages are dropped from the longest flows.
 pub(crate) struct FairQueue {
-    /// Only flows that contain messages.
+    /// The non-empty flows.
     flows: HashMap<FlowId, Flow>,
-    /// The flows that are not held, in the order of their turns.
+    /// The round-robin order. Excludes held flows.
     turns: VecDeque<FlowId>,
     held: BTreeSet<u64>,
     usage: Usage,
 }
 
-/// A message counts as at most a quarter of the limit, so that any size can pass. The excess is bounded separately.
+/// Tracks queued bytes. A message counts for at most a quarter of the limit, so a message of any
+/// size can be queued. The excess is bounded separately.
 struct Usage {
     max_bytes: usize,
     bytes: usize,
@@ -56,7 +57,7 @@ struct Usage {
 }
 
 impl Usage {
-    /// The counted bytes and the excess.
+    /// Splits a message's weight into counted and excess bytes.
     fn split(&self, message: &QueuedMessage) -> (usize, usize) {
         let counted = message.weight().min(self.max_bytes / 4);
         (counted, message.weight() - counted)
@@ -76,7 +77,7 @@ impl FairQueue {
         FairQueue { flows: HashMap::new(), turns: VecDeque::new(), held: BTreeSet::new(), usage }
     }
 
-    /// Returns the dropped messages, which may include this one.
+    /// Enqueues a message and returns any dropped messages, which may include the new one.
     pub fn push(&mut self, message: QueuedMessage) -> Vec<QueuedMessage> {
         let id = (message.to.member, message.to.group);
         let (counted, excess) = self.usage.split(&message);
@@ -88,7 +89,7 @@ impl FairQueue {
         }
         let mut dropped = Vec::new();
         if self.usage.bytes + counted > max_bytes {
-            // Frees an extra sixteenth, so that the flows are not sorted for every message.
+            // Free an extra sixteenth to avoid sorting the flows on every push.
             dropped = self.shed_to(max_bytes - counted - max_bytes / 16);
         }
         let flow = self.flows.entry(id).or_default();
@@ -103,8 +104,8 @@ impl FairQueue {
         dropped
     }
 
-    /// Drops the newer half of the longest backlogs that have at least half the average size. A healthy flow thus loses neither
-    /// a few large entries nor a burst of small ones.
+    /// Drops the newer half of the longest flows, skipping flows below half the average size. This
+    /// spares healthy flows that contain a few large entries or a burst of small ones.
     fn shed_to(&mut self, bytes: usize) -> Vec<QueuedMessage> {
         let mut dropped = Vec::new();
         while self.usage.bytes > bytes {
@@ -147,7 +148,7 @@ impl FairQueue {
         }
     }
 
-    /// Keeps the messages to exactly these members in the queue.
+    /// Replaces the set of members whose messages are held in the queue.
     pub fn hold(&mut self, members: &BTreeSet<u64>) {
         self.turns.extend(self.flows.keys().filter(|(member, _)| self.held.contains(member)));
         self.turns.retain(|(member, _)| !members.contains(member));

@@ -1,4 +1,4 @@
-//! A sidecar that does what a test says. It is that of member 1 in cluster 2.
+//! A scripted sidecar for tests. It identifies itself as member 1 in cluster 2.
 
 use std::collections::{HashMap, VecDeque};
 use std::io::{BufRead, BufReader, Read, Write};
@@ -21,23 +21,23 @@ pub(crate) const POST: &str = "POST /v1/messages";
 
 pub(crate) struct FakeSidecar {
     pub url: String,
-    /// What was posted or put: "message TO CONTEXT", "snapshot TO CONTEXT DATA", "peers JSON", and "deleted PATH".
+    /// A summary of each received message or request, such as "message TO CONTEXT" or "peers JSON".
     pub told: Receiver<String>,
     pub script: Arc<Script>,
 }
 
 pub(crate) struct Script {
-    /// What each request has to bring.
+    /// The bearer token required on every request.
     token: Option<&'static str>,
-    /// The statuses of the next responses to `PUT /v1/peers`. After them, it is 200.
+    /// Queued response statuses for `PUT /v1/peers`. Defaults to 200 when empty.
     pub peer_statuses: Mutex<VecDeque<&'static str>>,
-    /// Locked by a test to stop the reading of the long POST.
+    /// Tests hold this lock to pause reading of the streaming POST.
     pub read_gate: Mutex<()>,
-    /// The response to the POST of a large snapshot.
+    /// The response body for a large snapshot POST.
     pub counts: Mutex<&'static str>,
-    /// The status and the header lines of the responses to a snapshot that is posted, and to one that is asked for.
+    /// The status line and headers for snapshot upload and download responses.
     pub snapshot: Mutex<&'static str>,
-    /// The long requests of the latest session, by request line.
+    /// The streaming requests of the latest session, keyed by request line.
     requests: Mutex<HashMap<String, Box<dyn Connection>>>,
     request_opened: Condvar,
     tell: Sender<String>,
@@ -80,7 +80,7 @@ impl FakeSidecar {
         })
     }
 
-    /// Its threads end with the process of the tests.
+    /// Starts the server threads, which run until the test process exits.
     fn serve(
         url: String,
         token: Option<&'static str>,
@@ -107,21 +107,21 @@ impl FakeSidecar {
         fake
     }
 
-    /// Waits for a complete session.
+    /// Waits until all requests of a session are open.
     pub fn await_session(&self) {
         let (requests, timeout) = (self.script.requests.lock().unwrap(), Duration::from_secs(60));
         let wait = self.script.request_opened.wait_timeout_while(requests, timeout, |all| !all.contains_key(POST));
         assert!(!wait.unwrap().1.timed_out(), "no session");
     }
 
-    /// Writes to a response of the current session.
+    /// Writes to a streaming response in the current session.
     pub fn write(&self, request: &str, bytes: impl AsRef<[u8]>) {
         self.await_session();
         let mut connection = self.script.requests.lock().unwrap()[request].again();
         connection.write_all(bytes.as_ref()).unwrap();
     }
 
-    /// Runs an action that must end the session, and waits for the next session.
+    /// Runs an action that terminates the session, then waits for the client to reconnect.
     pub fn expect_reconnect(&self, request: &str, action: impl FnOnce(&mut dyn Connection)) {
         self.await_session();
         let mut old = std::mem::take(&mut *self.script.requests.lock().unwrap());
@@ -151,7 +151,8 @@ impl Script {
                 respond(&mut request, "200 OK", br#"{"member": "1", "cluster": "2", "peers": [{"id": "3"}]}"#)
             }
             name @ (EVENTS | MESSAGES | MESSAGES_WITH_SEPARATE_DATA | SNAPSHOTS) => {
-                // Registered first: the response lets the client open the next request.
+                // Register before responding, because the response triggers the client's next
+                // request.
                 self.register(name, request.get_ref().again());
                 respond(&mut request, "200 OK", if name == EVENTS { b"event: run\ndata: {}\n\n" } else { b"" });
             }
@@ -188,7 +189,7 @@ impl Script {
                 self.tell(format!("peers {peers}"));
                 respond(&mut request, status, b"");
             }
-            // The client was closed when it had just connected.
+            // The client disconnected before sending a request.
             "" => {}
             other => {
                 self.tell(other.to_string());
@@ -203,33 +204,33 @@ impl Script {
     }
 
     fn tell(&self, text: String) {
-        // The test may have ended.
+        // The test may already have finished.
         drop(self.tell.send(text));
     }
 }
 
 fn line(from: &mut impl BufRead) -> String {
     let mut line = String::new();
-    // Nothing if the client has gone.
+    // The line is empty if the client has disconnected.
     drop(from.read_line(&mut line));
     line.trim_end().to_string()
 }
 
-/// The body ends with the connection, unless the headers have its length.
+/// Writes a response. Without a Content-Length header, closing the connection delimits the body.
 fn respond(to: &mut BufReader<Box<dyn Connection>>, header: &str, body: &[u8]) {
     let response = [format!("HTTP/1.1 {header}\r\nConnection: close\r\n\r\n").as_bytes(), body].concat();
-    // The client may have gone.
+    // The client may have disconnected.
     drop(to.get_mut().write_all(&response));
 }
 
 struct Body {
     is_chunked: bool,
-    /// What is left of it, or of the present chunk.
+    /// The bytes remaining in the body, or in the current chunk if chunked.
     length: usize,
 }
 
 impl Body {
-    /// Nothing if the body or its connection has ended.
+    /// Reads `length` bytes. Returns `None` at the end of the body or if the connection is closed.
     fn take(&mut self, length: usize, from: &mut impl BufRead) -> Option<Vec<u8>> {
         let mut taken = Vec::new();
         while taken.len() < length {

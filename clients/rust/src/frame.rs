@@ -1,4 +1,4 @@
-//! The binary frames of the sidecar's HTTP API.
+//! Encodes and decodes the binary frames of the sidecar's HTTP API.
 
 use std::io;
 
@@ -10,12 +10,13 @@ use crate::api::ResponseBody;
 use crate::envelope::{Address, Envelope};
 use crate::error::Error;
 
-// WIRE: these prefixes stand where a frame's length would, in this order.
+// WIRE: these markers replace the length field. If both are present, SEPARATE precedes ENVELOPE.
 const SEPARATE: u64 = u64::from_be_bytes(*b"SEPARATE");
 const ENVELOPE: u64 = u64::from_be_bytes(*b"ENVELOPE");
 /// WIRE: a larger length is a framing error.
 const MAX_LENGTH: u64 = 1 << 40;
-/// WIRE: a larger MsgSnapshot is sent on a request of its own. Such messages are also encoded and decoded on another thread.
+/// WIRE: a larger MsgSnapshot is sent in a separate request. Messages above this size are also
+/// encoded and decoded on a blocking thread.
 pub(crate) const LARGE_BYTES: usize = 512 << 10;
 
 pub(crate) fn encode(to: Address, message: &Message) -> io::Result<Bytes> {
@@ -27,14 +28,14 @@ pub(crate) fn encode(to: Address, message: &Message) -> io::Result<Bytes> {
         header.put_u64(to.member);
     }
     header.put_u64(body.len() as u64);
-    // In place, so that a large message is not in memory a third time.
+    // Prepend the header in place to avoid a third copy of a large message.
     let mut frame = body;
     frame.reserve_exact(header.len());
     frame.splice(..0, header);
     Ok(frame.into())
 }
 
-/// A received frame that is not decoded yet.
+/// A received frame with an undecoded body.
 pub(crate) struct Frame {
     pub separate_data_bytes: Option<u64>,
     pub body: Bytes,

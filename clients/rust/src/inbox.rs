@@ -1,4 +1,4 @@
-//! Received messages and reports that wait for the node's thread.
+//! Queues received messages and reports for the node's thread.
 
 use std::io;
 use std::mem;
@@ -18,7 +18,8 @@ use crate::throttled_log::ThrottledLog;
 
 const MAX_BYTES: usize = 64 << 20;
 const MAX_PROPOSAL_BYTES: usize = 32 << 20;
-/// After a longer suspension of the process, received messages are stale: a forwarded proposal could overwrite newer writes.
+/// If the process is suspended for longer, received messages are discarded, because a stale
+/// forwarded proposal could overwrite newer writes.
 const MAX_SUSPENSION: Duration = Duration::from_secs(4);
 
 pub(crate) struct Inbox {
@@ -30,15 +31,15 @@ pub(crate) struct Inbox {
 
 #[derive(Default)]
 struct State {
-    /// Whether the node was woken since it last took the arrivals.
+    /// Whether the node has been woken since it last drained the inbox.
     is_woken: bool,
     arrivals: Arrivals,
-    /// The size of the messages, except for a large snapshot.
+    /// The total size of the queued messages, excluding a large snapshot.
     bytes: usize,
     has_large_snapshot: bool,
     proposals: Vec<Message>,
     proposal_bytes: usize,
-    /// When the session last noted that the process runs.
+    /// The time of the last tick, used to detect process suspension.
     last_tick: Option<Instant>,
     stop: Option<Stop>,
 }
@@ -58,12 +59,12 @@ impl State {
         (self.proposals, self.proposal_bytes) = (Vec::new(), 0);
     }
 
-    /// Counts a message if it fits. Any size fits in an empty inbox.
+    /// Reserves space for a message and returns whether it fits. An empty inbox accepts any size.
     fn reserve(&mut self, envelope: &Envelope, bytes: usize) -> bool {
         if bytes > LARGE_BYTES && envelope.message.get_msg_type() == MessageType::MsgSnapshot {
             return !mem::replace(&mut self.has_large_snapshot, true);
         }
-        // A round of heartbeats of all groups must fit, so only bytes limit those.
+        // Group messages are limited only by bytes, so that one heartbeat from every group fits.
         let fits_count = envelope.group != 0 || self.arrivals.messages.len() < MAX_MESSAGES;
         let fits = self.bytes == 0 || fits_count && self.bytes + bytes <= MAX_BYTES;
         if fits {
@@ -78,7 +79,7 @@ impl Inbox {
         Inbox { state: Mutex::default(), space_available: Notify::new(), wake, proposal_log: ThrottledLog::new(log) }
     }
 
-    /// Changes the state, and wakes the node outside the lock.
+    /// Updates the state, then wakes the node outside the lock.
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock().unwrap();
         let result = change(&mut state);
@@ -90,7 +91,7 @@ impl Inbox {
         result
     }
 
-    /// Notes that the process runs. After a suspension it fails until the session has ended.
+    /// Records that the process is running. After a suspension, fails until the session is reset.
     pub fn tick(&self) -> io::Result<()> {
         let mut state = self.state.lock().unwrap();
         let now = Instant::now();
@@ -105,7 +106,8 @@ impl Inbox {
         state.last_tick = None;
     }
 
-    /// Adds a message, and applies backpressure while the inbox is full. Proposals are dropped instead.
+    /// Enqueues a message, waiting while the inbox is full. Proposals are dropped instead of
+    /// waiting.
     pub async fn push(&self, envelope: Envelope, bytes: usize) {
         if envelope.group == 0 && envelope.message.get_msg_type() == MessageType::MsgPropose {
             return self.push_proposal(envelope.message, bytes);
@@ -158,7 +160,7 @@ impl Inbox {
         if let Some(reason) = &state.stop {
             return Err(reason.clone());
         }
-        // After a suspension, this thread may run before the session's.
+        // After a suspension, this thread may resume before the session thread.
         if state.check_suspension().is_err() {
             state.discard_messages();
         }

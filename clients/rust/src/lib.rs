@@ -1,8 +1,9 @@
-//! Connects a node of [raft-rs](raft) to its peers through a rafthttp sidecar, which is another process, usually on the same
-//! machine.
+//! Connects a [raft-rs](raft) node to its peers through a rafthttp sidecar, a separate process that
+//! usually runs on the same machine.
 //!
-//! A [`RawNode`] belongs to one thread. What arrives for it waits in the client, which wakes that thread by a function, for
-//! example through the channel that the thread reads anyway. [`Client::deliver`] then gives the node what has arrived:
+//! A [`RawNode`] is owned by one thread. The client queues incoming messages and wakes that thread
+//! through a callback, which typically writes to the thread's event channel. The thread then calls
+//! [`Client::deliver`] to step the messages into the node:
 //!
 //! ```no_run
 //! use rafthttp_sidecar::{Client, Config};
@@ -11,7 +12,7 @@
 //! use std::time::Duration;
 //!
 //! enum Event {
-//!     Arrived, // and others, such as a request of a user
+//!     Arrived, // Add other events here, such as client requests.
 //! }
 //!
 //! fn run(mut node: RawNode<MemStorage>) -> Result<(), Box<dyn std::error::Error>> {
@@ -21,13 +22,13 @@
 //!     loop {
 //!         match inbox.recv_timeout(Duration::from_millis(100)) {
 //!             Ok(Event::Arrived) => client.deliver(&mut node)?,
-//!             Err(Timeout) => drop(node.tick()), // See examples/rust-raft for a clock that is right.
-//!             Err(ended) => return Err(ended.into()),
+//!             Err(Timeout) => drop(node.tick()), // See examples/rust-raft for accurate tick timing.
+//!             Err(error) => return Err(error.into()),
 //!         }
 //!         if node.has_ready() {
 //!             let mut ready = node.ready();
 //!             client.send(ready.take_messages());
-//!             // Store ready.entries() and ready.hs(), and then:
+//!             // Persist ready.entries() and ready.hs() here.
 //!             client.send(ready.take_persisted_messages());
 //!             client.send(node.advance(ready).take_messages());
 //!         }
@@ -35,7 +36,7 @@
 //! }
 //! ```
 //!
-//! A node with many groups uses [`Client::send_groups`] and [`Client::take_arrivals`] instead.
+//! Multi-group nodes use [`Client::send_groups`] and [`Client::take_arrivals`] instead.
 #![warn(missing_docs)]
 
 mod api;

@@ -1,4 +1,4 @@
-//! Messages that wait to be written to the sidecar, and snapshots that wait for their result.
+//! Queues outgoing messages and tracks snapshots until their results arrive.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
@@ -24,29 +24,31 @@ use crate::frame::{self, LARGE_BYTES};
 use crate::inbox::Inbox;
 use crate::throttled_log::ThrottledLog;
 
-/// Eight followers with the recommended 8 MiB in flight.
+/// Enough for eight followers, each with the recommended 8 MiB in flight.
 const BULK_BYTES: usize = 64 << 20;
-/// A round of heartbeats of 100,000 replicas.
+/// Enough for one heartbeat to each of 100,000 replicas.
 const URGENT_BYTES: usize = 32 << 20;
-/// Large snapshots are bounded by count, because any size must pass.
+/// Large snapshots are bounded by count because they have no size limit.
 const MAX_LARGE_SNAPSHOTS: usize = 64;
 
-/// Any thread sends; the session's tasks dequeue. The inbox and the log are called outside the lock.
+/// The outgoing queues. Any thread may enqueue; only session tasks dequeue. The inbox and the
+/// logger are called outside the lock.
 pub(crate) struct Outbox {
-    /// None between sessions.
+    /// `None` between sessions.
     queues: Mutex<Option<Queues>>,
     inbox: Arc<Inbox>,
     dropped: AtomicU64,
     drop_log: ThrottledLog,
 }
 
-/// Everything that is discarded with a session.
+/// Per-session state, discarded when the session terminates.
 struct Queues {
     session: u64,
     urgent: FairQueue,
     bulk: FairQueue,
     large_snapshots: VecDeque<(Address, Message)>,
-    /// The number of unreported snapshots per replica. Raft cannot tell their reports apart, so a count suffices.
+    /// The number of unreported snapshots per replica. A count suffices because Raft cannot
+    /// distinguish their reports.
     pending_snapshots: BTreeMap<Address, usize>,
     /// The members with queued or written messages.
     recipients: BTreeSet<u64>,
@@ -69,7 +71,7 @@ impl Outbox {
         Outbox { queues: Mutex::new(None), inbox, dropped: AtomicU64::new(0), drop_log: ThrottledLog::new(log) }
     }
 
-    /// Returns None between sessions.
+    /// Runs `action` under the lock. Returns `None` between sessions.
     fn with_queues<T>(&self, action: impl FnOnce(&mut Queues) -> T) -> Option<T> {
         self.queues.lock().unwrap().as_mut().map(action)
     }
@@ -90,7 +92,8 @@ impl Outbox {
         });
     }
 
-    /// Discards the queues and reports the losses. Written messages may have been in a buffer, so they count too.
+    /// Discards the queues and reports the losses. Written messages are also reported, because they
+    /// may still have been buffered.
     pub fn end_session(&self) {
         let Some(queues) = self.queues.lock().unwrap().take() else { return };
         let discarded = queues.urgent.len() + queues.bulk.len() + queues.large_snapshots.len();
@@ -103,7 +106,7 @@ impl Outbox {
         });
     }
 
-    /// Keeps the messages to exactly these members in the queues.
+    /// Replaces the set of members whose messages are held in the queues.
     pub fn hold(&self, members: &BTreeSet<u64>) {
         self.with_queues(|queues| {
             queues.urgent.hold(members);
@@ -175,7 +178,7 @@ impl Outbox {
         }
     }
 
-    /// An outage concerns all groups.
+    /// Reports a dropped message. An outage is reported for all groups on the member.
     fn report_drop(&self, to: Address, is_snapshot: bool, is_outage: bool) {
         self.dropped.fetch_add(1, Ordering::Relaxed);
         self.inbox.report(|arrivals| {
@@ -194,7 +197,8 @@ impl Outbox {
         self.dropped.load(Ordering::Relaxed)
     }
 
-    /// Registers a snapshot that bypasses the queues, and returns the session. Without one, reports the failure.
+    /// Registers a snapshot that bypasses the queues and returns the session number. If there is no
+    /// session, reports the snapshot as failed.
     pub fn track_snapshot(&self, to: Address) -> Option<u64> {
         let session = self.with_queues(|queues| {
             *queues.pending_snapshots.entry(to).or_default() += 1;
@@ -206,14 +210,14 @@ impl Outbox {
         session
     }
 
-    /// Reports a failure, unless the end of the session has done so.
+    /// Reports a snapshot as failed, unless `end_session` has already reported it.
     pub fn fail_snapshot(&self, session: u64, to: Address) {
         if self.with_queues(|queues| queues.session == session && queues.remove_pending(to)) == Some(true) {
             self.inbox.report(|arrivals| arrivals.snapshots.push((to, SnapshotStatus::Failure)));
         }
     }
 
-    /// Reports a result, unless no snapshot to the replica is pending.
+    /// Reports a snapshot result if a snapshot to the replica is pending.
     pub fn complete_snapshot(&self, to: Address, status: SnapshotStatus) {
         if self.with_queues(|queues| queues.remove_pending(to)) == Some(true) {
             self.inbox.report(|arrivals| arrivals.snapshots.push((to, status)));
@@ -233,7 +237,7 @@ impl Outbox {
     }
 }
 
-/// The endless body of `POST /v1/messages`.
+/// The streaming request body of `POST /v1/messages`.
 pub(crate) struct OutboxBody(pub Arc<Outbox>);
 
 impl Body for OutboxBody {

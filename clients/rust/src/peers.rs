@@ -1,4 +1,4 @@
-//! The desired peer set, and its transfer to the sidecar.
+//! Synchronizes the desired peer set with the sidecar.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -17,10 +17,12 @@ use crate::error::Error;
 use crate::outbox::Outbox;
 use crate::throttled_log::ThrottledLog;
 
-/// Messages to new peers wait meanwhile, so this is shorter than an election timeout.
+/// Shorter than an election timeout, because messages to new peers are held until the update
+/// succeeds.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 
-/// Holds messages in the outbox while their recipient is desired but not known to the sidecar. Locks before the outbox.
+/// Tracks the desired peers, and holds outgoing messages to those that the sidecar has not added
+/// yet. Lock order: `state`, then the outbox.
 pub(crate) struct Peers {
     state: Mutex<State>,
     changed: Notify,
@@ -31,9 +33,10 @@ pub(crate) struct Peers {
 
 #[derive(Default)]
 struct State {
-    /// The last set is the desired one. Earlier ones are fallbacks until the sidecar has accepted a later one.
+    /// The last set is the desired one. Earlier sets are kept as fallbacks until the sidecar
+    /// accepts a later one.
     sets: Vec<Arc<PeerSet>>,
-    /// The members that the sidecar certainly has.
+    /// The peers confirmed by the sidecar.
     known: BTreeSet<u64>,
 }
 
@@ -81,20 +84,20 @@ impl Peers {
         receiver
     }
 
-    /// Opens the outbox for a session with a sidecar that has these peers.
+    /// Opens the outbox for a new session. `known` contains the sidecar's current peers.
     pub fn begin_session(&self, session: u64, known: BTreeSet<u64>) {
         let mut state = self.state.lock().unwrap();
         state.known = known;
         self.outbox.begin_session(session, &state.missing());
     }
 
-    /// Keeps the sidecar up to date for one session, with one request at a time.
+    /// Sends peer updates to the sidecar, one request at a time, for the duration of a session.
     pub async fn synchronize(&self, api: &Api) -> Infallible {
         let mut accepted: Option<Arc<PeerSet>> = None;
         loop {
             let desired = self.change(|state| {
                 let desired = state.sets.last()?.clone();
-                // The request may remove the others, even if its response is lost.
+                // The request may remove the omitted members even if its response is lost.
                 state.known.retain(|member| desired.members.contains(member));
                 Some(desired)
             });

@@ -1,35 +1,36 @@
-//! The progress of snapshot transfers.
+//! Snapshot progress reporting.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::Value;
 
-/// How far a snapshot with data has come.
+/// The progress of a snapshot transfer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SnapshotProgress {
-    /// Whether this member sends it.
+    /// Whether the local member is the sender.
     pub outbound: bool,
-    /// The other end.
+    /// The remote member's ID.
     pub peer: u64,
-    /// The group, or 0 for none.
+    /// The group ID, or 0 for an ungrouped snapshot.
     pub group: u64,
-    /// `PEER-TERM-INDEX`, or `PEER-GROUP-TERM-INDEX`.
+    /// The transfer ID: `PEER-TERM-INDEX` or `PEER-GROUP-TERM-INDEX`.
     pub id: String,
-    /// `queued`, `resuming`, `transferring` or `completing`; at the end of an outbound one, `finished` or `failed`.
+    /// One of `queued`, `resuming`, `transferring` or `completing`. The last update of an outbound
+    /// transfer is `finished` or `failed`.
     pub state: String,
-    /// How many bytes the receiver has.
+    /// The number of bytes received so far.
     pub bytes: u64,
-    /// The size, if it is known.
+    /// The total size in bytes, if known.
     pub total_bytes: Option<u64>,
-    /// The rate of the last seconds.
+    /// The transfer rate over the last few seconds.
     pub bytes_per_second: u64,
-    /// The estimated time until the end.
+    /// The estimated time remaining.
     pub remaining: Option<Duration>,
-    /// How often the transfer was interrupted and went on, by reason.
+    /// The number of retries, keyed by reason.
     pub retries: BTreeMap<String, u64>,
-    /// Why it has failed, or else the cause of the last retry.
+    /// The error that failed the transfer or caused the last retry.
     pub error: Option<String>,
 }
 

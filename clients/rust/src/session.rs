@@ -1,4 +1,5 @@
-//! The session: all long requests to the sidecar, which start and end together.
+//! Manages the session: the streaming requests to the sidecar, which are opened and closed
+//! together.
 
 use std::convert::Infallible;
 use std::io;
@@ -28,15 +29,15 @@ const MESSAGES: &str = "/v1/messages";
 /// A sidecar restarts in about a second.
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
-/// The precision with which a suspension is measured.
+/// The polling interval for detecting process suspension.
 const TICK: Duration = Duration::from_millis(250);
-/// The sidecar writes the `run` event at once.
+/// The sidecar sends the `run` event immediately.
 const RUN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The first task that returns ends the session.
+/// The session's tasks. The session terminates as soon as any task returns.
 type Tasks = JoinSet<Result<Infallible, Error>>;
 
-/// The state that the client's thread shares with the methods of `Client`.
+/// State shared between the session thread and the callers of `Client`.
 pub(crate) struct Shared {
     pub api: Api,
     pub log: Logger,
@@ -69,7 +70,7 @@ impl Shared {
         })
     }
 
-    /// Runs one session after another, until the node must stop.
+    /// Runs sessions, reconnecting with backoff, until the node must stop.
     pub async fn run(self: Arc<Self>) {
         let (mut backoff, mut is_outage) = (MIN_BACKOFF, false);
         for session in 0.. {
@@ -82,7 +83,7 @@ impl Shared {
                     self.is_connected.send_replace(true);
                     tasks.join_next().await.and_then(|result| result.ok()?.err())
                 }
-                // An event such as member-removed may explain the failure.
+                // Prefer an error from the event stream, such as member-removed, as the cause.
                 Err(reason) => Some(tasks.try_join_next().and_then(|result| result.ok()?.err()).unwrap_or(reason)),
             };
             tasks.shutdown().await;
@@ -99,7 +100,8 @@ impl Shared {
                 warn!(self.log, "cannot connect to the sidecar; retrying: {reason}");
             }
             is_outage = true;
-            // Two nodes on one sidecar end each other's sessions at once, so a short session counts as a failure.
+            // Two nodes that share a sidecar keep evicting each other, so only a long session
+            // resets the backoff.
             if was_connected && started.elapsed() > MAX_BACKOFF {
                 backoff = MIN_BACKOFF;
             }
@@ -108,7 +110,8 @@ impl Shared {
         }
     }
 
-    /// Events are opened first, so that no report is missed. The outbox opens before the readers, so that no response is dropped.
+    /// Opens the session's requests. The event stream opens first so that no report is missed, and
+    /// the outbox opens before the readers so that no Raft response is dropped.
     async fn connect(self: &Arc<Self>, session: u64, tasks: &mut Tasks) -> Result<(), Error> {
         let known_peers = events::check_status(&self.api, &self.config).await?;
         let mut events = self.api.get("/v1/events").await?;
@@ -185,7 +188,7 @@ impl Shared {
         Err(io::Error::other("the sidecar ended the request").into())
     }
 
-    /// Posts one snapshot at a time, so that only one encoded copy exists.
+    /// Posts large snapshots one at a time, so that only one encoded copy is in memory.
     async fn write_large_snapshots(self: Arc<Self>, session: u64) -> Result<Infallible, Error> {
         loop {
             let (to, message) = self.outbox.next_large_snapshot().await;
@@ -196,7 +199,8 @@ impl Shared {
         }
     }
 
-    /// Succeeds if the sidecar has read the message. It then emits the result as an event.
+    /// Posts a large snapshot. Returns `Ok` once the sidecar has read it; the result follows as an
+    /// event.
     async fn post_snapshot(&self, to: Address, message: Message) -> Result<(), Error> {
         let frame = spawn_blocking(move || frame::encode(to, &message)).await.map_err(io::Error::other)??;
         let mut response = self.api.request(Method::POST, MESSAGES, &[], Full::new(frame)).await?;

@@ -1,4 +1,4 @@
-//! Separate snapshot data, for a state that does not fit in the node's memory.
+//! Uploads and downloads separate snapshot data, which need not fit in memory.
 
 use std::collections::HashMap;
 use std::error::Error as AnyError;
@@ -27,16 +27,17 @@ use crate::frame;
 use crate::session::Shared;
 
 const SNAPSHOTS: &str = "/v1/snapshots";
-/// Enough that neither side waits for the other's thread.
+/// The channel capacity in chunks, large enough to keep both threads busy.
 const CHUNKS: usize = 4;
-/// Enough to keep the sidecar busy, which sends 4 at a time by default, and far below its limit of connections.
+/// Above the sidecar's default of 4 concurrent transfers, and well below its connection limit.
 const MAX_UPLOADS_TO_MEMBER: usize = 8;
-/// The sidecar's `Retry-After`.
+/// Matches the sidecar's `Retry-After` header.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
-/// A session with a running sidecar starts much sooner.
+/// How long an upload waits for a session. Connecting to a running sidecar is much faster.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Pieces on their way between two threads. An empty one is the end. Without it, the other side has failed.
+/// A chunk of data passed between threads. An empty chunk marks the end of the data; if the channel
+/// closes earlier, the sender has failed.
 type Chunk = io::Result<Bytes>;
 
 /// Runs blocking snapshot requests on the client's runtime.
@@ -93,7 +94,7 @@ impl Snapshots {
         let turns = self.uploads.lock().unwrap().entry(to.member).or_insert_with(new_turns).clone();
         let _turn = wait(self.spawn(|shared| async move {
             let turn = turns.acquire_owned().await.map_err(io::Error::other)?;
-            // After a timeout, track_snapshot fails.
+            // On timeout, track_snapshot below reports the failure.
             drop(
                 timeout(SESSION_TIMEOUT, shared.is_connected.subscribe().wait_for(|&is_connected| is_connected)).await,
             );
@@ -153,7 +154,8 @@ impl Snapshots {
         Ok(taken)
     }
 
-    /// Runs a task on the client's thread. There is no response if the client is closed.
+    /// Runs a task on the client's thread. The channel closes without a value if the client is
+    /// closed.
     fn spawn<T: Send + 'static, F>(&self, task: impl FnOnce(Arc<Shared>) -> F) -> oneshot::Receiver<T>
     where
         F: Future<Output = T> + Send + 'static,
@@ -174,7 +176,8 @@ fn wait<T>(response: oneshot::Receiver<Result<T, Error>>) -> Result<T, Error> {
     response.blocking_recv().unwrap_or_else(|_| Err(io::Error::other("the client is closed").into()))
 }
 
-/// Writes a frame with the message, and after it the snapshot data. If nobody reads any more, the response of the sidecar says why.
+/// Writes the message frame followed by the snapshot data. Returns `Ok` early if the request is
+/// aborted, because the response contains the cause.
 fn write(frame: Bytes, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io::Result<()> {
     let mut chunk = frame;
     while chunks.blocking_send(Ok(chunk.clone())).is_ok() && !chunk.is_empty() {
@@ -185,7 +188,7 @@ fn write(frame: Bytes, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io
     Ok(())
 }
 
-/// The body of `POST /v1/snapshots`.
+/// The request body of `POST /v1/snapshots`.
 struct Posted(mpsc::Receiver<Chunk>);
 
 impl Body for Posted {

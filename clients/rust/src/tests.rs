@@ -15,7 +15,7 @@ use crate::{Client, Config, Envelope, Error, Stop};
 const TIMEOUT: Duration = Duration::from_secs(60);
 const FINISHED: &str = "id: 1\nevent: snapshot-status\ndata: {\"peer\": \"3\", \"status\": \"finish\"}\n\n";
 
-/// A client whose inbox a test reads without any Raft.
+/// Wraps a client so that tests can read its inbox without a Raft node.
 struct Tested {
     client: Client,
     woken: Receiver<()>,
@@ -34,7 +34,8 @@ impl Tested {
         Tested { client, woken, reports: Vec::new() }
     }
 
-    /// Waits for a message or report. Peers can be unreachable at any time, and are passed over.
+    /// Waits for the given message or report, skipping unreachable reports, which can occur at any
+    /// time.
     fn expect(&mut self, wanted: &str) {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -56,7 +57,8 @@ impl Tested {
         }
     }
 
-    /// The client may not be connected yet, and drops messages then.
+    /// Retries until the message is queued, because the client drops messages until it is
+    /// connected.
     fn send_until_taken<'a>(&self, fake: impl Into<Option<&'a FakeSidecar>>, message: &Message) {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -183,14 +185,14 @@ fn what_is_sent_without_a_sidecar_is_reported() {
     tested.expect("snapshot 5 Failure");
 }
 
-/// Lets a snapshot to member 3 end, and then expects one report.
+/// Runs a scenario that completes a snapshot to member 3, and asserts exactly one report.
 fn end_snapshot(end: impl FnOnce(&FakeSidecar, &Tested), status: SnapshotStatus) {
     let fake = FakeSidecar::start();
     let mut tested = Tested::start(&fake);
     tested.send_until_taken(&fake, &heartbeat(2, "connected"));
     end(&fake, &tested);
     tested.expect(&format!("snapshot 3 {status:?}"));
-    // A second report would come before that of the next snapshot.
+    // A duplicate report would arrive before the next snapshot's report.
     fake.write(EVENTS, FINISHED);
     while fake.told.try_recv().is_ok() {}
     tested.send_until_taken(&fake, &heartbeat(2, "connected again"));
@@ -459,7 +461,7 @@ fn separate_data_is_announced_after_opt_in() {
     assert_eq!(snapshots.recv_timeout(TIMEOUT).unwrap().data_bytes, 8);
 }
 
-/// Waits until the node is told to stop.
+/// Waits for the client to stop and returns the reason.
 fn stopped(tested: &Tested) -> Stop {
     loop {
         tested.woken.recv_timeout(TIMEOUT).expect("a reason to stop");
@@ -511,7 +513,7 @@ fn an_address_of_another_form_is_refused() {
     }
 }
 
-/// A message of raft-rs that has everything, also the fields that etcd's messages do not have or use otherwise.
+/// Returns a message with every field set, including those that etcd lacks or uses differently.
 fn full(kind: MessageType, index: u64) -> Message {
     let mut entry = Entry { index: index + 1, term: 7, sync_log: true, ..Entry::default() };
     (entry.data, entry.context) = ("data".into(), "context of an entry".into());
@@ -608,13 +610,13 @@ fn messages_and_snapshots_arrive_unchanged_between_real_sidecars() {
         assert_eq!(received.unwrap(), format!("of {group}"));
     }
 
-    // Twice the heap of either sidecar.
+    // The snapshot is twice the size of either sidecar's heap.
     let mut large = full(MessageType::MsgSnapshot, 10);
     large.mut_snapshot().data = (0..251).collect::<Vec<u8>>().repeat((256 << 20) / 251 + 1).into();
     sender.client.send(vec![large.clone()]);
     assert!(receive() == large);
     sender.expect("snapshot 2 Finish");
-    // A second report would precede that of the next snapshot.
+    // A duplicate report would arrive before the next snapshot's report.
     sender.client.send(vec![message(MessageType::MsgSnapshot, 9, "to an unknown peer")]);
     sender.expect("snapshot 9 Failure");
 }

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use slog::{Logger, warn};
 
-/// The same as in the sidecar's log.
+/// Matches the sidecar's log rate limit.
 const INTERVAL: Duration = Duration::from_secs(5);
 
 /// Logs one kind of warning, at most once per interval.
 pub(crate) struct ThrottledLog {
     log: Logger,
-    /// The time of the last line, and the number of warnings suppressed since.
+    /// The time of the last logged warning and the number suppressed since then.
     last: Mutex<Option<(Instant, u64)>>,
 }
 

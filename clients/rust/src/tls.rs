@@ -20,7 +20,7 @@ pub(crate) async fn secure(stream: TcpStream, name: &str, ca_file: &Path) -> io:
         let certificate = certificate.map_err(|reason| failed(&reason))?;
         trusted.add(certificate).map_err(|reason| failed(&reason))?;
     }
-    // It has no key exchange that withstands quantum computers. Neither has the sidecar's JVM.
+    // The ring provider lacks post-quantum key exchange, but so does the sidecar's JVM.
     #[allow(deprecated)]
     let provider = tokio_rustls::rustls::crypto::ring::default_provider();
     let config = ClientConfig::builder_with_provider(Arc::new(provider))

@@ -12,12 +12,12 @@ import (
 
 const (
 	maxGroups = 100_000
-	// A replica's ID is that of its group, followed by a byte with the position of its member.
+	// A replica ID is the group ID followed by one byte for the member's position.
 	positions = 256
 )
 
-// A layout says which group has a key, and which member has a replica. Here it is fixed, and each member has a replica of each
-// group. A store that splits groups or moves replicas keeps its layout in a Raft group too.
+// A layout maps keys to groups and replicas to members. In this example it is fixed, and every member has a replica of
+// every group. A store that splits groups or moves replicas would replicate its layout through Raft.
 type layout struct {
 	groups  uint64
 	local   uint64
@@ -37,7 +37,8 @@ func newLayout(groups, local uint64, members map[uint64][]string) (layout, error
 	return l, nil
 }
 
-// pin keeps the layout beside the log, and refuses another one: with that, keys and votes would be in the wrong places.
+// pin stores the layout next to the log, or fails if a different layout is already stored. Changing the layout would
+// assign existing keys and votes to the wrong replicas.
 func (l layout) pin(folder string) error {
 	path := filepath.Join(folder, "layout")
 	wanted := fmt.Sprintf("member %x of %x with %d groups", l.local, l.members, l.groups)
@@ -53,12 +54,12 @@ func (l layout) pin(folder string) error {
 	return nil
 }
 
-// groupOf numbers groups from 1, because the sidecar takes 0 for "no group".
+// groupOf returns the group that owns key. Groups start at 1 because the sidecar reserves 0 for ungrouped messages.
 func (l layout) groupOf(key string) uint64 {
 	return uint64(crc32.ChecksumIEEE([]byte(key)))%l.groups + 1
 }
 
-// replicaOn returns the ID by which Raft knows a member in a group, or 0 if there is no such member.
+// replicaOn returns the member's replica ID in the group, or 0 if the member is unknown.
 func (l layout) replicaOn(member, group uint64) uint64 {
 	position, isMember := slices.BinarySearch(l.members, member)
 	if !isMember {
@@ -71,7 +72,7 @@ func (l layout) memberOf(replica uint64) uint64 {
 	return l.members[replica%positions]
 }
 
-// firstLeader spreads the groups evenly over the members.
+// firstLeader returns the group's initial leader. Leaders are spread evenly over the members.
 func (l layout) firstLeader(group uint64) uint64 {
 	return l.members[group%uint64(len(l.members))]
 }

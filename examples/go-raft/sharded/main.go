@@ -1,5 +1,6 @@
-// A sharded key-value store: the keys are spread over many groups of go.etcd.io/raft. All groups of a member share one goroutine,
-// one log on disk, and one rafthttp sidecar. docs/guides/your-raft-library.md starts three members.
+// A sharded key-value store that spreads keys over many go.etcd.io/raft groups. All groups on a member share one
+// goroutine, one write-ahead log, and one rafthttp sidecar. See docs/guides/your-raft-library.md for how to run a
+// cluster.
 package main
 
 import (
@@ -35,7 +36,7 @@ func main() {
 	s.handOver()
 }
 
-// must ends the process if there is an error. A member whose disk fails must not go on.
+// must exits the process on error. A member must not continue after a disk failure.
 func must[T any](value T, err error) T {
 	if err != nil {
 		log.Fatal(err)

@@ -15,7 +15,8 @@ import (
 
 const timeout = 5 * time.Second
 
-// A command is what an entry of the log has. A read has one without a key: when that is applied, so is every write before it.
+// A command is the payload of a log entry. A command without a key is a read barrier: once it is applied, all earlier
+// writes have been applied.
 type command struct {
 	ID         uint64
 	Key, Value string `json:",omitempty"`
@@ -38,7 +39,7 @@ func (s *store) get(ctx context.Context, key, _ string) (string, error) {
 	return s.replicas[group-1].keys[key], nil
 }
 
-// getAll returns this member's copy of all groups as JSON. It asks no leader, so it may lack the newest writes.
+// getAll returns the local copy of all groups as JSON. It does not contact the leaders, so the result may be stale.
 func (s *store) getAll(context.Context, string, string) (string, error) {
 	all := map[string]string{}
 	s.mutex.Lock()
@@ -50,7 +51,7 @@ func (s *store) getAll(context.Context, string, string) (string, error) {
 	return string(text), err
 }
 
-// propose waits until a command is applied here.
+// propose proposes a command and waits until it is applied locally.
 func (s *store) propose(ctx context.Context, group uint64, c command) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -67,7 +68,8 @@ func (s *store) propose(ctx context.Context, group uint64, c command) error {
 			s.waiting[c.ID] = applied
 			return node.Propose(data)
 		})
-		// Raft refuses at once while the group has no leader. What it has taken must not be repeated: it may be applied twice.
+		// Retry only rejected proposals, such as when there is no leader. Retrying an accepted one could apply it
+		// twice.
 		if err != nil {
 			retry = time.After(tick)
 		}
@@ -84,7 +86,8 @@ func (s *store) propose(ctx context.Context, group uint64, c command) error {
 	}
 }
 
-// status has as "leader" the member that leads most groups, and as "elections" the terms that all groups have begun.
+// status returns the status as JSON. "leader" is the member that leads the most groups, and "elections" is the total
+// number of terms started by all groups.
 func (s *store) status(context.Context, string, string) (string, error) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()

@@ -17,20 +17,22 @@ import (
 )
 
 const (
-	// A leader sends heartbeats at each tick.
+	// Leaders send heartbeats on every tick.
 	tick = 100 * time.Millisecond
-	// So often the first leader of a new group asks for votes, until the other members are there.
+	// The number of ticks between campaigns by a new group's initial leader, until the other members are up.
 	campaignTicks = 10
-	// All replicas of a group begin with the same empty snapshot, which has this index and term, and names the voters.
+	// The index and term of the empty snapshot that every replica starts from. The snapshot lists the voters.
 	initial uint64 = 1
-	// The log is compacted when it has grown to twice its size and this much more, so each byte is rewritten only a few times.
+	// The log is compacted when it exceeds twice its last compacted size plus this margin, which bounds write
+	// amplification.
 	compactionBytes = 1 << 20
-	// Per follower. The groups share the sidecar's queue, so they share this limit, down to a minimum that keeps a busy group fast.
+	// The in-flight limit per follower. It is divided among the groups because they share the sidecar's queue. The
+	// per-group minimum preserves the throughput of a busy group.
 	maxInflightBytes      = 8 << 20
 	minGroupInflightBytes = 128 << 10
 )
 
-// A replica is this member's part of one group.
+// A replica is the local member's instance of one group.
 type replica struct {
 	group   uint64
 	node    *raft.RawNode
@@ -40,27 +42,28 @@ type replica struct {
 	isDue   bool
 }
 
-// A store drives all replicas of a member. They are RawNodes, because a raft.Node would need a goroutine for each.
+// A store drives all replicas on a member. It uses RawNode because raft.Node needs a goroutine per group.
 type store struct {
 	layout
-	wal  *wal.Log // Only for run.
+	wal  *wal.Log // Accessed only by run.
 	wake chan struct{}
-	// While a replica does not respond, it gets only one of so many heartbeats: five in an election timeout.
+	// An unresponsive replica is sent only every nth heartbeat, which amounts to five per election timeout.
 	thinning int
 
-	// SIGTERM and the sidecar's event may come together. A second transfer would make two members campaign.
+	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would
+	// make two members campaign.
 	handingOver sync.Mutex
 
-	mutex       sync.Mutex     // Guards what follows. It is not held while the disk is written.
-	replicas    []*replica     // Group 1 comes first.
-	due         []*replica     // Those that may have a Ready.
-	outstanding map[uint64]int // By the ID of a follower, the heartbeats that were due since its last response.
+	mutex       sync.Mutex     // Guards the fields below. Not held during disk writes.
+	replicas    []*replica     // Indexed by group ID minus 1.
+	due         []*replica     // Replicas that may have a Ready.
+	outstanding map[uint64]int // Heartbeats generated since the last response, by follower ID.
 	waiting     map[uint64]chan struct{}
-	snapshots   int // How many have come from leaders.
-	heartbeats  int // How many have come, responses too.
+	snapshots   int // The number of snapshots received.
+	heartbeats  int // The number of heartbeats and heartbeat responses received.
 }
 
-// quiet leaves out Raft's lines of level INFO: a dozen for each group and election.
+// quietLogger discards Raft's INFO output, which is about a dozen lines per group and election.
 type quiet struct{ raft.Logger }
 
 func (quiet) Info(...any)          {}
@@ -100,7 +103,7 @@ func (s *store) newStorage(group uint64) *raft.MemoryStorage {
 	return storage
 }
 
-// with calls the Raft node of a group, and has run look at it afterwards.
+// with invokes call on a group's Raft node under the lock and schedules the replica for the next round.
 func (s *store) with(group uint64, call func(*raft.RawNode) error) error {
 	if group < 1 || group > s.groups {
 		return fmt.Errorf("there is no group %d: expected 1 to %d", group, s.groups)
@@ -123,9 +126,9 @@ func (s *store) markDue(r *replica) {
 	}
 }
 
-// Step takes a message of any group. A store that moves replicas would create one here, when the group is unknown.
+// Step delivers a message to its group. A store that moves replicas would create unknown groups here.
 func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
-	// The sidecar vouches for the member, but knows nothing of replicas. A forwarded proposal keeps its first sender.
+	// The sidecar authenticates members but not replicas. A forwarded proposal retains its original sender.
 	m, group := envelope.Message, envelope.Group
 	isFromMember := m.GetFrom() == s.replicaOn(envelope.Member, group) || m.GetType() == raftpb.MsgProp
 	if !isFromMember || m.GetTo() != s.replicaOn(s.local, group) {
@@ -143,7 +146,7 @@ func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
 	})
 }
 
-// ReportUnreachable comes once for all groups.
+// ReportUnreachable reports the member as unreachable to every group.
 func (s *store) ReportUnreachable(member uint64) {
 	for group := uint64(1); group <= s.groups; group++ {
 		s.ReportDropped(member, group)
@@ -192,13 +195,14 @@ func (s *store) handOver() {
 	})
 }
 
-// A round has the Ready of each replica that has one.
+// A round contains the pending Ready of each replica.
 type round []struct {
 	*replica
 	ready raft.Ready
 }
 
-// run works in rounds. A round costs one fsync and one call of the sidecar's client, however many groups take part.
+// run processes Readys in rounds. Each round needs one fsync and one SendGroups call, regardless of the number of
+// groups.
 func (s *store) run(client *etcdraft.Client) {
 	compacted, ticked := 0, 0
 	for ticks := time.Tick(tick); ; {
@@ -233,7 +237,8 @@ func (s *store) tick(mayCampaign bool) {
 	defer s.mutex.Unlock()
 	for _, r := range s.replicas {
 		r.node.Tick()
-		// A new group need not wait for its election timeout. The term stays until a majority is there, because of PreVote.
+		// Campaign early so that a new group need not wait for an election timeout. PreVote keeps the term unchanged
+		// until a majority is up.
 		if mayCampaign && s.firstLeader(r.group) == s.local && r.node.BasicStatus().GetTerm() == initial {
 			must(0, r.node.Campaign())
 		}
@@ -258,8 +263,8 @@ func (s *store) begin() round {
 	return next[:count]
 }
 
-// isSurplus is the flow control that Raft lacks for heartbeats. Without it, a member that cannot keep up with those of all groups
-// falls ever further behind, until all groups hold elections.
+// isSurplus reports whether a heartbeat should be dropped. Raft has no flow control for heartbeats, so a slow member
+// would otherwise fall further and further behind until all groups hold elections.
 func (s *store) isSurplus(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgHeartbeat {
 		return false
@@ -269,7 +274,7 @@ func (s *store) isSurplus(m *raftpb.Message) bool {
 	return earlier%s.thinning != 0
 }
 
-// finish applies what is committed.
+// finish applies the round's snapshots and committed entries.
 func (s *store) finish(round round) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -290,7 +295,7 @@ func (s *store) finish(round round) {
 
 func (s *store) apply(r *replica, entry *raftpb.Entry) {
 	r.applied = entry.GetIndex()
-	// A new leader begins with an empty entry.
+	// Skip the empty entry that each new leader appends.
 	if len(entry.Data) == 0 {
 		return
 	}
@@ -305,7 +310,8 @@ func (s *store) apply(r *replica, entry *raftpb.Entry) {
 	}
 }
 
-// makeSnapshots needs no lock to read the keys, because only run changes them.
+// makeSnapshots snapshots and compacts every replica. It reads the keys without the lock, because only run modifies
+// them.
 func (s *store) makeSnapshots() {
 	for _, r := range s.replicas {
 		if r.applied < must(r.storage.FirstIndex()) {

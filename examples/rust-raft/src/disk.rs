@@ -8,19 +8,20 @@ use raft::{Error, GetEntriesContext as Context, RaftState, Storage, StorageError
 
 use crate::Result;
 
-/// Keeps in one file what Raft must not forget. Each record is its length, its checksum, and a `Message` that has new entries
-/// and, as its context, the hard state. The first record may also have a snapshot.
+/// Persists the Raft state in one file. Each record consists of a length, a checksum, and a
+/// `Message` whose entries are the new entries and whose context is the hard state. The first
+/// record may also contain a snapshot.
 pub struct Disk {
     path: PathBuf,
     file: File,
     state: HardState,
     snapshot: Snapshot,
-    /// Of the first one only the index and the term count, as those before the others.
+    /// The log. The first entry is a placeholder: only its index and term are used.
     entries: Vec<Entry>,
 }
 
 impl Disk {
-    /// Reads the file. If the process ended while it wrote a record, that is cut off.
+    /// Loads the log file, truncating an incomplete last record left by a crash.
     pub fn open(folder: &str) -> Result<Disk> {
         fs::create_dir_all(folder)?;
         let path = Path::new(folder).join("log");
@@ -48,13 +49,13 @@ impl Disk {
         Ok(disk)
     }
 
-    /// New entries replace those that have the same index or a higher one.
+    /// Appends entries, replacing any existing entries from the same index onward.
     fn append(&mut self, entries: &[Entry]) {
         self.entries.retain(|old| entries.first().is_none_or(|new| old.index < new.index));
         self.entries.extend_from_slice(entries);
     }
 
-    /// Keeps new entries, and the hard state if it is new.
+    /// Persists new entries and, if given, a new hard state.
     pub fn write(&mut self, state: Option<&HardState>, entries: &[Entry]) -> Result<()> {
         self.state = state.unwrap_or(&self.state).clone();
         self.append(entries);
@@ -62,11 +63,12 @@ impl Disk {
         Ok(self.file.sync_data()?)
     }
 
-    /// Replaces the file by one that has the snapshot, some entries before it, and those after it.
+    /// Rewrites the file with the snapshot, the last `kept` entries before it, and all later
+    /// entries.
     pub fn shorten(&mut self, snapshot: Snapshot, kept: u64) -> Result<()> {
         let (index, term) = (snapshot.get_metadata().index, snapshot.get_metadata().term);
         if self.term(index) != Ok(term) {
-            // It is of another member, whose log is longer.
+            // The snapshot is from the leader and supersedes the local log.
             self.entries = vec![Entry { index, term, ..Entry::default() }];
         }
         self.entries.retain(|entry| entry.index + kept >= index);

@@ -1,4 +1,4 @@
-//! The store's HTTP API for its users.
+//! The store's client-facing HTTP API.
 
 use std::sync::mpsc::{Sender, channel};
 use std::thread;
@@ -15,7 +15,7 @@ use tokio::{runtime, task};
 use crate::Result;
 use crate::store::{Event, TIMEOUT};
 
-/// Listens at the address, and passes requests to the store from a thread of its own.
+/// Starts an HTTP server on a new thread that forwards requests to the store.
 pub fn serve(address: &str, events: Sender<Event>) -> Result<()> {
     let runtime = runtime::Builder::new_current_thread().enable_all().build()?;
     let listener = runtime.block_on(TcpListener::bind(address))?;

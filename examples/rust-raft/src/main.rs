@@ -1,5 +1,5 @@
-//! A replicated key-value store on raft-rs, with its log on disk. Its members talk to each other through rafthttp sidecars
-//! only. docs/guides/your-raft-library.md starts three of them.
+//! A replicated key-value store built on raft-rs, with a persistent log. Members communicate only
+//! through rafthttp sidecars. See docs/guides/your-raft-library.md for how to run a cluster.
 
 mod disk;
 mod http;
@@ -21,11 +21,11 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>
 fn main() {
     let Err(reason) = run(&env::args().collect::<Vec<_>>()) else { return };
     eprintln!("{reason}");
-    // To be started again is no help to a member that was removed.
+    // Exit status 3 signals that a restart will not help, for example after removal.
     process::exit(if reason.is::<Stop>() { 3 } else { 1 });
 }
 
-/// The options are those of examples/go-raft, each with a `=` before its value.
+/// Runs the store. Accepts the same options as examples/go-raft, in the form `--name=value`.
 fn run(arguments: &[String]) -> Result<()> {
     let options: HashMap<_, _> = arguments.iter().map(|each| each.split_once('=').unwrap_or((each, ""))).collect();
     let option = |name, default| *options.get(name).unwrap_or(&default);
@@ -54,7 +54,7 @@ fn parse(hex: &str) -> Result<u64> {
     Ok(u64::from_str_radix(hex, 16)?)
 }
 
-/// Prints what Raft and the client say.
+/// Writes Raft and client log records to stderr.
 struct Stderr;
 
 impl Drain for Stderr {

@@ -12,45 +12,46 @@ use slog::Logger;
 use crate::disk::Disk;
 use crate::{Result, parse};
 
-/// raft-rs sends a heartbeat after 2 of them, and holds an election after 20 to 40.
+/// By default, raft-rs sends heartbeats every 2 ticks and starts an election after 20 to 40.
 const TICK: Duration = Duration::from_millis(50);
 pub const TIMEOUT: Duration = Duration::from_secs(5);
-/// Raft gives a transfer up after one election timeout. The sidecar waits longer, 5 s by default.
+/// Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period
+/// is 5 s.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
-/// There is a snapshot after so many entries. A follower that is a tenth of them behind needs none.
+/// The number of entries between snapshots. A tenth of them are retained for lagging followers.
 const SNAPSHOT_EVERY: u64 = 1000;
 
 pub enum Event {
-    /// The client has something for the node.
+    /// The client has messages or reports to deliver.
     Arrived,
-    /// The sidecar shuts down.
+    /// The sidecar is shutting down.
     Draining,
-    /// SIGTERM or Ctrl-C.
+    /// The process received SIGTERM or SIGINT.
     Signal,
-    /// A method with a path, and a body.
+    /// An HTTP request: the method and path, the body, and the response channel.
     Request(String, String, Sender<Result<String>>),
 }
 
-/// What all members have alike: the keys, the URLs of the members, and the members that were removed.
+/// The replicated state: the key-value pairs, the member URLs, and the removed members.
 type State = (BTreeMap<String, String>, Urls, Vec<u64>);
 type Urls = BTreeMap<u64, String>;
 
-/// Belongs to one thread, which writes to the disk and changes the state.
+/// The Raft node and its state machine, owned by a single thread.
 pub struct Store {
     node: RawNode<Disk>,
     client: Client,
     state: State,
     applied: u64,
-    /// Who waits for what was proposed here, by its ID, and since when.
+    /// The start time and response channel of each pending local proposal, keyed by proposal ID.
     waiting: HashMap<Vec<u8>, (Instant, Sender<Result<String>>)>,
 }
 
 impl Store {
-    /// Begins without a log if `is_new` is false: this member has been added to a running cluster.
+    /// Opens the store. If `is_new` is false, the member joins a running cluster with an empty log.
     pub fn open(id: u64, urls: Urls, mut disk: Disk, is_new: bool, client: Client, log: &Logger) -> Result<Store> {
         let mut state: State = (BTreeMap::new(), urls, Vec::new());
         if is_new && disk.last_index()? == 0 {
-            // All members of a new cluster begin with the same snapshot.
+            // All members of a new cluster start from the same snapshot.
             disk.shorten(snapshot(1, 1, &state, (state.1.keys().copied(), []).into())?, 0)?;
         }
         let latest = disk.snapshot(0, 0)?;
@@ -60,7 +61,7 @@ impl Store {
         let applied = latest.get_metadata().index;
         let config = Config {
             applied,
-            // At most 8 MiB in flight per follower, which the queues of the client and the sidecar can hold.
+            // Allow 8 MiB in flight per follower, which fits in the client and sidecar queues.
             max_size_per_msg: 512 << 10,
             max_inflight_msgs: 16,
             check_quorum: true,
@@ -78,14 +79,15 @@ impl Store {
         loop {
             let leader = self.node.raft.leader_id;
             let first = events.recv_timeout(next.saturating_duration_since(Instant::now())).ok();
-            // What has come meanwhile shares one write to the disk.
+            // Drain all pending events so that they share one disk write.
             for event in first.into_iter().chain(events.try_iter()) {
                 match event {
                     Event::Arrived => self.client.deliver(&mut self.node)?,
                     Event::Signal if is_signalled => return Ok(()),
                     Event::Signal | Event::Draining => {
                         is_signalled |= matches!(event, Event::Signal);
-                        // Both may come together. A second transfer would make two members campaign.
+                        // Both events may arrive together. A second transfer would make two members
+                        // campaign.
                         if handing_over_until.is_none() && self.hand_over() {
                             handing_over_until = Some(Instant::now() + HAND_OVER_TIMEOUT);
                         }
@@ -109,7 +111,7 @@ impl Store {
             }
             let raft = &self.node.raft;
             if leader != INVALID_ID && leader != raft.leader_id {
-                // What was on its way to the old leader may be lost.
+                // Proposals forwarded to the old leader may have been lost.
                 self.waiting.clear();
             }
             let is_replaced = ![INVALID_ID, raft.id].contains(&raft.leader_id);
@@ -120,8 +122,9 @@ impl Store {
         }
     }
 
-    /// Begins to transfer the leadership to the responding follower with the longest log, so that the others need not wait
-    /// for an election timeout when this member goes away. Returns false if it does not lead, or has no such follower.
+    /// Starts transferring leadership to the most up-to-date active follower, so that the cluster
+    /// avoids an election timeout when this member stops. Returns false if this member is not the
+    /// leader or has no active follower.
     fn hand_over(&mut self) -> bool {
         let raft = &self.node.raft;
         let followers =
@@ -151,7 +154,7 @@ impl Store {
         committed.append(&mut rest.take_committed_entries());
         let mut is_snapshot_due = false;
         for entry in committed {
-            // A new member takes only a snapshot that has it as a member.
+            // A new member only accepts a snapshot whose configuration includes it.
             is_snapshot_due |= self.apply(&entry)?;
         }
         self.node.advance_apply();
@@ -163,7 +166,7 @@ impl Store {
         Ok(())
     }
 
-    /// Returns whether the entry changes the members.
+    /// Applies an entry and returns whether it changed the membership.
     fn apply(&mut self, entry: &Entry) -> Result<bool> {
         self.applied = entry.index;
         let (keys, urls, removed) = &mut self.state;
@@ -179,7 +182,7 @@ impl Store {
             }
             self.set_peers();
         } else if !entry.data.is_empty() {
-            // A new leader begins with an empty entry.
+            // Skip the empty entry that each new leader appends.
             let (key, value): (String, Option<String>) = serde_json::from_slice(&entry.data)?;
             if let Some(value) = value {
                 keys.insert(key.clone(), value);
@@ -193,17 +196,17 @@ impl Store {
         Ok(is_change)
     }
 
-    /// Gives the sidecar the members that are in the log.
+    /// Sends the current membership to the sidecar.
     fn set_peers(&self) {
         let (_, urls, removed) = &self.state;
         self.client.set_peers(urls.iter().map(|(&id, url)| (id, vec![url.clone()])), removed.iter().copied());
     }
 
-    /// Proposes something, or returns the response. A proposal gets its response when it has been applied.
+    /// Handles a request. Returns `None` for a proposal, whose response is sent once it is applied.
     fn ask(&mut self, id: Vec<u8>, what: &str, body: String) -> Result<Option<String>> {
         match what.split('/').collect::<Vec<_>>()[..] {
             ["PUT", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, Some(body)))?)?,
-            // A read goes through the log too, so that it sees every write before it. An empty key reads all, as JSON.
+            // Reads go through the log to be linearizable. An empty key returns all pairs as JSON.
             ["GET", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, None::<String>))?)?,
             ["PUT" | "DELETE", "members", member] => {
                 let mut change = ConfChange::default();

@@ -8,11 +8,11 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// Raft gives a transfer up after one election timeout. The sidecar waits longer, 5 s by default.
+// Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period is 5 s.
 const handOverTimeout = 2 * time.Second
 
-// Successor returns the follower that can take over soonest: one that responds, with the longest log. It returns
-// raft.None if this member does not lead, or is alone.
+// Successor returns the most up-to-date active follower. It returns raft.None if this member is not the leader or has
+// no active follower.
 func Successor(status raft.Status) uint64 {
 	best, longest := raft.None, uint64(0)
 	for id, progress := range status.Progress {
@@ -23,8 +23,8 @@ func Successor(status raft.Status) uint64 {
 	return best
 }
 
-// AwaitHandOver returns when isDone says that other members lead, so that they need not wait for an election timeout
-// when this one ends. It gives up after 2 s.
+// AwaitHandOver waits up to 2 s for isDone to report that leadership has been transferred. The transfer spares the
+// cluster an election timeout when this member stops.
 func AwaitHandOver(isDone func() bool) {
 	for deadline := time.Now().Add(handOverTimeout); !isDone(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {

@@ -1,4 +1,4 @@
-// Package server has what both stores show to the outside: their options, and the way they serve clients.
+// Package server contains the command-line parsing and HTTP serving shared by both example stores.
 package server
 
 import (
@@ -17,18 +17,18 @@ import (
 	"rafthttp.dev/sidecar"
 )
 
-// Options are those of the command line.
+// Options holds the command-line options.
 type Options struct {
 	Sidecar      sidecar.Config
 	Members      map[uint64][]string
 	Data, Listen string
 }
 
-// ParseOptions reads the command line, also the flags that the caller has defined.
+// ParseOptions parses the command line, including any flags defined by the caller.
 func ParseOptions() (Options, error) {
 	o := Options{Members: map[uint64][]string{}, Sidecar: sidecar.Config{Stop: func(err error) {
 		log.Print(err)
-		os.Exit(3) // To be started again is no help.
+		os.Exit(3) // Status 3 signals that a restart will not help.
 	}}}
 	id := flag.String("id", "1", "this member's ID, hexadecimal, as its sidecar has it")
 	cluster := flag.String("cluster", "1", "the cluster's ID, hexadecimal")
@@ -55,7 +55,7 @@ func ParseOptions() (Options, error) {
 	return o, nil
 }
 
-// ParseID reads the ID of a member or a cluster.
+// ParseID parses a hexadecimal member or cluster ID.
 func ParseID(hex string) (uint64, error) {
 	id, err := strconv.ParseUint(hex, 16, 64)
 	if err != nil {
@@ -64,7 +64,7 @@ func ParseID(hex string) (uint64, error) {
 	return id, nil
 }
 
-// A Handler gets the {name} of a path and the body of a request. An error becomes status 503.
+// A Handler handles a request, given its {name} path value and its body. An error results in status 503.
 type Handler func(ctx context.Context, name, body string) (string, error)
 
 func (do Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -80,8 +80,8 @@ func (do Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, text)
 }
 
-// Serve serves clients, with a handler for each pattern of http.ServeMux. It returns nil on SIGTERM or Ctrl-C, and goes on
-// serving until the process ends. A second signal ends the process at once.
+// Serve serves client requests, with handlers keyed by http.ServeMux pattern. It returns nil on SIGTERM or SIGINT, but
+// keeps serving until the process exits. A second signal terminates the process immediately.
 func Serve(address string, handlers map[string]Handler) error {
 	mux := http.NewServeMux()
 	for pattern, handler := range handlers {

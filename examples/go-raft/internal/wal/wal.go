@@ -1,7 +1,8 @@
-// Package wal is a write-ahead log: one file with all that the Raft groups of a member must not forget.
+// Package wal implements a write-ahead log that stores the persistent state of all of a member's Raft groups in one
+// file.
 //
-// A record is its length, its checksum, the ID of its group, and a raftpb.Message. That has new entries, perhaps a snapshot, and
-// the hard state as its Term, Vote and Commit.
+// A record consists of a length, a checksum, a group ID, and a raftpb.Message. The message contains the new entries, an
+// optional snapshot, and the hard state in its Term, Vote and Commit fields.
 package wal
 
 import (
@@ -24,7 +25,8 @@ const (
 	groupBytes  = 8
 )
 
-// A Log keeps the storage of each group equal to its file. It belongs to one goroutine, and must not be used after an error.
+// A Log keeps each group's in-memory storage in sync with the file. It is not safe for concurrent use and must not be
+// used after an error.
 type Log struct {
 	groups   map[uint64]*raft.MemoryStorage
 	path     string
@@ -34,7 +36,7 @@ type Log struct {
 	mustSync bool
 }
 
-// Open reads the file in a folder into the storage of the groups. If the process ended while it wrote a record, that is cut off.
+// Open replays the log file in dir into the groups' storage, truncating an incomplete last record left by a crash.
 func Open(folder string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
@@ -65,14 +67,14 @@ func Open(folder string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 	if l.file, err = os.OpenFile(l.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
 		return nil, err
 	}
-	// The last process may have been killed between a write and its sync.
+	// Sync, because the previous process may have been killed between a write and its fsync.
 	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncFolder(folder))
 }
 
-// Size is that of the file, in bytes.
+// Size returns the file size in bytes.
 func (l *Log) Size() int { return l.size }
 
-// Add takes the snapshot, entries and hard state of a Ready. They are durable after the next Flush.
+// Add buffers the snapshot, entries and hard state of a Ready. They are durable after the next Flush.
 func (l *Log) Add(group uint64, ready raft.Ready) error {
 	hasSnapshot := !raft.IsEmptySnap(ready.Snapshot)
 	state := ready.HardState
@@ -90,7 +92,7 @@ func (l *Log) Add(group uint64, ready raft.Ready) error {
 	return errors.Join(l.encode(group, record), l.remember(group, record))
 }
 
-// Flush writes what was added for all groups, with one write and at most one fsync.
+// Flush writes the buffered records of all groups with one write and at most one fsync.
 func (l *Log) Flush() error {
 	if len(l.pending) == 0 {
 		return nil
@@ -103,7 +105,7 @@ func (l *Log) Flush() error {
 	return err
 }
 
-// Rewrite replaces the file by one that has only the snapshot of each group, and the entries after it.
+// Rewrite replaces the file with one that contains only each group's snapshot and the entries after it.
 func (l *Log) Rewrite() error {
 	l.pending = nil
 	for group, storage := range l.groups {
@@ -163,7 +165,7 @@ func (l *Log) remember(group uint64, record *raftpb.Message) error {
 		return fmt.Errorf("there is a record of group %d, which this member does not have", group)
 	}
 	if !raft.IsEmptySnap(record.Snapshot) {
-		// A storage may begin with the very snapshot that Rewrite has written.
+		// The storage may have been initialized with the same snapshot that Rewrite wrote.
 		if err := storage.ApplySnapshot(record.Snapshot); err != nil && !errors.Is(err, raft.ErrSnapOutOfDate) {
 			return err
 		}

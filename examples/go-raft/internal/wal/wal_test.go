@@ -24,7 +24,7 @@ func open(t *testing.T, folder string) *Log {
 	return l
 }
 
-// write adds an entry, and votes for the ID of its group.
+// write appends an entry and records the group ID as the vote.
 func write(t *testing.T, l *Log, group, index uint64) {
 	t.Helper()
 	check(t, l.Add(group, raft.Ready{MustSync: true, HardState: &raftpb.HardState{Term: new(uint64(1)), Vote: &group},
