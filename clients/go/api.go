@@ -38,8 +38,8 @@ func (e *StatusError) Error() string {
 }
 
 func hasStatus(err error, statuses ...int) bool {
-	var rejected *StatusError
-	return errors.As(err, &rejected) && slices.Contains(statuses, rejected.Status)
+	var statusErr *StatusError
+	return errors.As(err, &statusErr) && slices.Contains(statuses, statusErr.Status)
 }
 
 // api is the HTTP client for the sidecar's API.
@@ -114,7 +114,7 @@ func (a *api) do(ctx context.Context, method, path string, body io.Reader, heade
 }
 
 // call sends a short JSON request and decodes the response into result, if result is not nil.
-func (a *api) call(ctx context.Context, method, path string, document, into any) error {
+func (a *api) call(ctx context.Context, method, path string, document, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var body io.Reader
@@ -131,10 +131,10 @@ func (a *api) call(ctx context.Context, method, path string, document, into any)
 		return err
 	}
 	defer response.Body.Close()
-	if into == nil {
+	if result == nil {
 		return nil
 	}
-	return json.NewDecoder(response.Body).Decode(into)
+	return json.NewDecoder(response.Body).Decode(result)
 }
 
 func (a *api) close() {

@@ -43,8 +43,8 @@ func (p *pool[K, T]) weight(message T) int {
 // add enqueues a message. It returns the backlog if one was created, and any dropped messages: the new message if its
 // backlog is full, or messages from the longest backlogs if the pool is full.
 func (p *pool[K, T]) add(key K, message T) (created *backlog[K, T], dropped []T) {
-	own, weight := p.byKey[key], p.weight(message)
-	if own != nil && (len(own.messages) >= maxBacklogMessages || own.bytes+weight > p.limit/2) {
+	target, weight := p.byKey[key], p.weight(message)
+	if target != nil && (len(target.messages) >= maxBacklogMessages || target.bytes+weight > p.limit/2) {
 		return nil, []T{message}
 	}
 	if excess := p.bytes + weight - p.limit; excess > 0 {
@@ -54,12 +54,12 @@ func (p *pool[K, T]) add(key K, message T) (created *backlog[K, T], dropped []T)
 		// Free an extra sixteenth to avoid sorting the backlogs on every add.
 		dropped = p.shed(excess + p.limit/16)
 	}
-	if own == nil {
-		own = &backlog[K, T]{key: key}
-		p.byKey[key], created = own, own
+	if target == nil {
+		target = &backlog[K, T]{key: key}
+		p.byKey[key], created = target, target
 	}
-	own.messages = append(own.messages, message)
-	own.bytes += weight
+	target.messages = append(target.messages, message)
+	target.bytes += weight
 	p.bytes += weight
 	return created, dropped
 }

@@ -119,8 +119,8 @@ type Description struct {
 // RemovedError indicates that the member was removed from the cluster. Its ID must not be reused.
 type RemovedError struct {
 	// ReportedBy is the member that reported the removal.
-	ToldBy uint64
-	Reason string
+	ReportedBy uint64
+	Reason     string
 }
 
 func (e *RemovedError) Error() string {

@@ -19,7 +19,7 @@ func TestSessionOpensRequestsInOrder(t *testing.T) {
 		"GET /v1/messages/snapshots?snapshot-data=inline", "POST /v1/messages")
 }
 
-func TestMessagesKeepTheirOrder(t *testing.T) {
+func TestMessageOrderIsPreserved(t *testing.T) {
 	f := connected(t)
 	f.Send([]message{{msgApp, 3, "first"}, {msgApp, 3, largeText}, {msgApp, 3, ""}})
 	f.expect(f.posted, "3 first", "3 1048576 bytes", "3 ")
@@ -27,7 +27,7 @@ func TestMessagesKeepTheirOrder(t *testing.T) {
 	f.expect(f.steps, "1 one", "1 two")
 }
 
-func TestSessionEndsWithAnyRequest(t *testing.T) {
+func TestReconnectsWhenAnyRequestCloses(t *testing.T) {
 	for name, end := range map[string]func(*fixture){
 		"events":          func(f *fixture) { f.events <- "" },
 		"missed events":   func(f *fixture) { f.events <- sse("missed", "{}") },
@@ -49,7 +49,7 @@ func TestSessionEndsWithAnyRequest(t *testing.T) {
 	}
 }
 
-func TestSessionEndDiscardsBothDirections(t *testing.T) {
+func TestDisconnectDiscardsQueuedMessages(t *testing.T) {
 	f := connected(t)
 	f.SetPeers(Peers{URLs: map[uint64][]string{4: {"http://d"}}})
 	f.Send([]message{{msgApp, 4, "old"}})
@@ -72,18 +72,18 @@ func TestSessionEndDiscardsBothDirections(t *testing.T) {
 	f.expect(f.steps, "1 new in 7 from 3")
 }
 
-func TestSuspensionDiscardsWhatWasInTheSocket(t *testing.T) {
+func TestSuspensionDiscardsBufferedMessages(t *testing.T) {
 	f := connected(t)
 	// Create a second session whose last clock tick predates the suspension.
-	s := &session[message]{Client: f.Client, began: time.Now().Add(-maxSuspension)}
+	s := &session[message]{Client: f.Client, startTime: time.Now().Add(-maxSuspension)}
 	s.ctx, s.end = context.WithCancelCause(context.Background())
 	s.read(io.NopCloser(strings.NewReader(framed(message{msgHeartbeat, 1, "old"}))))
 	if cause := context.Cause(s.ctx); cause != errSuspended || len(f.steps) > 0 {
-		t.Fatalf("delivered %d messages, and ended with %v", len(f.steps), cause)
+		t.Fatalf("got %d messages and cause %v, want none and errSuspended", len(f.steps), cause)
 	}
 }
 
-func TestBlockedProposalDelaysNoOtherMessage(t *testing.T) {
+func TestBlockedProposalDoesNotDelayOtherMessages(t *testing.T) {
 	f := connected(t)
 	f.messages <- strings.Repeat(framed(message{msgProp, 1, "blocked" + largeText}), 40) + framed(message{msgHeartbeat, 1, "vote"})
 	f.expect(f.steps, "1 vote")
@@ -92,7 +92,7 @@ func TestBlockedProposalDelaysNoOtherMessage(t *testing.T) {
 	f.expect(f.steps, "1 1048583 bytes")
 }
 
-func TestInvalidMessageFailsAlone(t *testing.T) {
+func TestInvalidMessageIsSkipped(t *testing.T) {
 	f := connected(t)
 	f.messages <- framed(message{msgApp, 1, "undecodable"}) + framed(message{msgApp, 1, "next"})
 	f.expect(f.steps, "1 next")
@@ -132,7 +132,7 @@ func TestMessagesAreDroppedWithoutSidecar(t *testing.T) {
 	}
 }
 
-func TestPeersAreRetriedAndDelayOnlyMessagesToNewMembers(t *testing.T) {
+func TestSetPeersHoldsMessagesToNewPeersWhileRetrying(t *testing.T) {
 	f := connected(t)
 	result := f.SetPeers(Peers{URLs: map[uint64][]string{3: {"http://c"}, 31: {"http://d"}}, Removed: []uint64{1}})
 	f.Send([]message{{msgHeartbeat, 31, "new"}, {msgSnap, 31, largeText}})
@@ -152,7 +152,7 @@ func TestPeersAreRetriedAndDelayOnlyMessagesToNewMembers(t *testing.T) {
 	f.expect(f.bodies, body)
 }
 
-func TestInvalidPeersYieldAnErrorAndThePreviousSetApplies(t *testing.T) {
+func TestSetPeersRestoresPreviousSetWhenInvalid(t *testing.T) {
 	f := connected(t)
 	valid := f.SetPeers(Peers{Removed: []uint64{5}})
 	f.await(f.bodies, `"5"`)
@@ -227,7 +227,7 @@ func TestInvalidURLIsRejected(t *testing.T) {
 	}
 }
 
-func TestUrgentMessagesOvertakeAFullQueue(t *testing.T) {
+func TestUrgentMessagesBypassFullQueue(t *testing.T) {
 	for _, group := range []uint64{0, 7} {
 		t.Run(fmt.Sprint("group ", group), func(t *testing.T) {
 			q := newSendQueue()
@@ -240,8 +240,8 @@ func TestUrgentMessagesOvertakeAFullQueue(t *testing.T) {
 			if offer(q, heartbeat.route, heartbeat.message) != nil {
 				t.Fatal("the heartbeat was dropped")
 			}
-			wanted, _ := io.ReadAll(heartbeat.frameReader(heartbeat.message))
-			expectWritten(t, q, string(wanted))
+			want, _ := io.ReadAll(heartbeat.frameReader(heartbeat.message))
+			expectWritten(t, q, string(want))
 		})
 	}
 }
@@ -256,14 +256,14 @@ func offer(q *sendQueue, to route, message []byte) []frame {
 	return dropped
 }
 
-func expectWritten(t *testing.T, q *sendQueue, wanted string) {
+func expectWritten(t *testing.T, q *sendQueue, want string) {
 	t.Helper()
 	// Read in odd-sized pieces so that headers are split too.
-	written := make([]byte, len(wanted))
+	written := make([]byte, len(want))
 	for from := 0; from < len(written); from += 13 {
 		io.ReadFull(q, written[from:min(from+13, len(written))])
 	}
-	if string(written) != wanted {
-		t.Fatal("other frames were written first")
+	if string(written) != want {
+		t.Fatal("frames were written in the wrong order")
 	}
 }

@@ -12,30 +12,30 @@ import (
 type conn struct {
 	net.Conn
 	isClosed atomic.Bool
-	ended    atomic.Pointer[func()]
+	onClose  atomic.Pointer[func()]
 }
 
 func (c *conn) Close() error {
 	c.isClosed.Store(true)
-	if ended := c.ended.Load(); ended != nil {
-		(*ended)()
+	if onClose := c.onClose.Load(); onClose != nil {
+		(*onClose)()
 	}
 	return c.Conn.Close()
 }
 
 // withCloseHook returns a context for one request. onClose is called, possibly more than once, when the request's
 // connection is closed or ctx is done.
-func whenEnded(ctx context.Context, ended func()) context.Context {
-	context.AfterFunc(ctx, ended)
+func withCloseHook(ctx context.Context, onClose func()) context.Context {
+	context.AfterFunc(ctx, onClose)
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(info httptrace.GotConnInfo) {
-		used := info.Conn
-		if tls, isTLS := used.(interface{ NetConn() net.Conn }); isTLS {
-			used = tls.NetConn()
+		netConn := info.Conn
+		if tls, isTLS := netConn.(interface{ NetConn() net.Conn }); isTLS {
+			netConn = tls.NetConn()
 		}
-		own := used.(*conn)
-		own.ended.Store(&ended)
-		if own.isClosed.Load() {
-			ended()
+		wrapped := netConn.(*conn)
+		wrapped.onClose.Store(&onClose)
+		if wrapped.isClosed.Load() {
+			onClose()
 		}
 	}})
 }

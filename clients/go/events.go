@@ -52,7 +52,7 @@ func (s *session[M]) readEvents(subscribed func()) error {
 	for {
 		line, err := lines.ReadString('\n')
 		if err != nil {
-			return fmt.Errorf("GET /v1/events ended: %w", err)
+			return fmt.Errorf("failed to read GET /v1/events: %w", err)
 		}
 		field, value, _ := strings.Cut(line, ":")
 		value = strings.TrimSpace(value)
@@ -63,7 +63,7 @@ func (s *session[M]) readEvents(subscribed func()) error {
 		case name == "run":
 			subscribed()
 		case name == "missed":
-			return errors.New("missed events of the sidecar, which may include reports for Raft")
+			return errors.New("missed sidecar events that may include Raft reports")
 		default:
 			if err := s.handleEvent(name, []byte(value)); err != nil {
 				return fmt.Errorf("invalid %s event %q: %w", name, value, err)

@@ -278,12 +278,12 @@ func (f *fixture) readFrames(body io.Reader) (count int) {
 	}
 }
 
-func receive[T any](f *fixture, from <-chan T, what string) (value T) {
+func receive[T any](f *fixture, from <-chan T, description string) (value T) {
 	f.Helper()
 	select {
 	case value = <-from:
 	case <-time.After(timeout):
-		f.Fatalf("timed out waiting for %q", what)
+		f.Fatalf("timed out waiting for %q", description)
 	}
 	return value
 }
@@ -291,9 +291,9 @@ func receive[T any](f *fixture, from <-chan T, what string) (value T) {
 // expect asserts that the next lines equal the given ones.
 func (f *fixture) expect(from chan string, lines ...string) {
 	f.Helper()
-	for _, wanted := range lines {
-		if got := receive(f, from, wanted); got != wanted {
-			f.Fatalf("got %q, want %q", got, wanted)
+	for _, want := range lines {
+		if got := receive(f, from, want); got != want {
+			f.Fatalf("got %q, want %q", got, want)
 		}
 	}
 }

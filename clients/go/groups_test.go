@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestGroupsUseEnvelopesAndGetTheirOwnReports(t *testing.T) {
+func TestGroupEnvelopesAndReports(t *testing.T) {
 	f := connected(t)
 	f.SendGroups([]Envelope[message]{{7, 11, message{msgSnap, 3, "out"}}})
 	f.expect(f.posted, "group 7 member 11: 3 out")
@@ -21,14 +21,14 @@ func TestGroupsUseEnvelopesAndGetTheirOwnReports(t *testing.T) {
 	f.expect(f.snapshots, "11/8/3 true", "11/7/3 false")
 }
 
-func TestNodeWithoutGroupsGetsNoMessageOfAGroup(t *testing.T) {
+func TestSingleGroupNodeDropsGroupMessages(t *testing.T) {
 	f := connected(t)
 	// Delivering the message to the nil Raft would panic.
 	oneGroup[message]{log: f.log}.Step(context.Background(), Envelope[message]{Group: 8})
 	f.await(f.logged, "requires StartGroups")
 }
 
-func TestBlockedGroupDelaysNoOtherAndReportsItsOverflow(t *testing.T) {
+func TestBlockedGroupOverflowsWithoutDelayingOthers(t *testing.T) {
 	f := connected(t)
 	f.messages <- strings.Repeat(enveloped(7, 12, message{msgApp, 1, "blocked"}), maxBacklogMessages+2) +
 		enveloped(8, 12, message{msgApp, 1, "first"}) + enveloped(8, 12, message{msgApp, 1, "second"})
@@ -36,7 +36,7 @@ func TestBlockedGroupDelaysNoOtherAndReportsItsOverflow(t *testing.T) {
 	f.expect(f.posted, "group 7 member 12: overflow")
 }
 
-func TestGroupReceivesSnapshotAboveItsBacklogLimit(t *testing.T) {
+func TestGroupReceivesSnapshotLargerThanBacklogLimit(t *testing.T) {
 	f := connected(t)
 	f.largeMessages <- strings.Repeat(enveloped(7, 12, message{msgApp, 1, "blocked"}), 2) +
 		enveloped(7, 12, message{msgSnap, 1, strings.Repeat(largeText, 40)}) + enveloped(8, 12, message{msgSnap, 1, "other"})
@@ -45,7 +45,7 @@ func TestGroupReceivesSnapshotAboveItsBacklogLimit(t *testing.T) {
 	f.expect(f.steps, "1 blocked in 7 from 12", "1 blocked in 7 from 12", "1 41943040 bytes in 7 from 12")
 }
 
-func TestSmallEntriesOvertakeAFloodingGroup(t *testing.T) {
+func TestSmallEntriesOvertakeFloodingGroup(t *testing.T) {
 	q := newSendQueue()
 	for large := encoded(message{msgApp, 3, largeText}); offer(q, route{11, 1}, large) == nil; {
 	}
@@ -59,7 +59,7 @@ func TestSmallEntriesOvertakeAFloodingGroup(t *testing.T) {
 	expectWritten(t, q, round.String())
 }
 
-func TestFloodingGroupsMakeRoomForLargeEntriesOfAnother(t *testing.T) {
+func TestFullPoolEvictsFloodingGroupsBeforeLargeEntries(t *testing.T) {
 	p := newPool[uint64, delivery](maxBulkBytes)
 	dropped := 0
 	for i := range uint64(200_000) {
@@ -76,13 +76,13 @@ func TestFloodingGroupsMakeRoomForLargeEntriesOfAnother(t *testing.T) {
 	}
 }
 
-func TestOversizedMessageIsAcceptedButDisplacesNothing(t *testing.T) {
+func TestOversizedMessageDoesNotEvictOthers(t *testing.T) {
 	p := newPool[uint64, delivery](maxBulkBytes)
 	p.add(1, delivery{bytes: 1000})
 	if _, dropped := p.add(2, delivery{bytes: 2 * maxBulkBytes}); dropped != nil {
 		t.Fatal("dropped the first oversized message")
 	}
 	if _, dropped := p.add(3, delivery{bytes: 2 * maxBulkBytes}); len(dropped) != 1 || dropped[0].bytes != 2*maxBulkBytes {
-		t.Fatal("dropped ", dropped)
+		t.Fatalf("dropped %v, want only the second oversized message", dropped)
 	}
 }

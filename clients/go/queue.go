@@ -163,10 +163,10 @@ func (q *sendQueue) Read(buffer []byte) (int, error) {
 }
 
 func (q *sendQueue) copyRest(buffer []byte) int {
-	ofHeader := copy(buffer, q.header)
-	ofMessage := copy(buffer[ofHeader:], q.rest)
-	q.header, q.rest = q.header[ofHeader:], q.rest[ofMessage:]
-	return ofHeader + ofMessage
+	headerLen := copy(buffer, q.header)
+	messageLen := copy(buffer[headerLen:], q.rest)
+	q.header, q.rest = q.header[headerLen:], q.rest[messageLen:]
+	return headerLen + messageLen
 }
 
 // close unblocks Read and rejects further frames.

@@ -52,7 +52,7 @@ func (s *session[M]) read(body io.ReadCloser) error {
 			_, err = io.ReadFull(in, message)
 		}
 		if err != nil {
-			return fmt.Errorf("GET %s ended: %w", messagesPath, err)
+			return fmt.Errorf("failed to read GET %s: %w", messagesPath, err)
 		}
 		s.deliver(h, message)
 		if len(message) > maxReusedBytes || isLargeSnapshot(message) {
@@ -137,7 +137,7 @@ func (s *session[M]) decode(from route, message []byte) (Envelope[M], bool) {
 		decoded = s.snapshotCodec.WithSnapshotData(decoded, data)
 	}
 	if err != nil {
-		s.log.warn("dropped a received message: cannot decode it", "group", from.group, "bytes", len(message), "error", err)
+		s.log.warn("dropped a received message: cannot decode payload", "group", from.group, "bytes", len(message), "error", err)
 	}
 	return Envelope[M]{Group: from.group, Member: from.member, Message: decoded}, err == nil
 }
@@ -146,7 +146,7 @@ func (s *session[M]) dispatch(isProposal bool, next delivery) {
 	for _, dropped := range s.dispatcher.dispatch(sequence{next.from, isProposal}, next) {
 		dropped.done()
 		if dropped.from.group == 0 {
-			s.log.warn("dropped a received proposal: too many are waiting for Raft")
+			s.log.warn("dropped a received proposal: the proposal queue is full")
 			continue
 		}
 		s.queue.overflow(dropped.from)
@@ -169,7 +169,7 @@ func (s *session[M]) step(ctx context.Context, envelope Envelope[M]) {
 func (s *session[M]) discardSeparateData(group uint64, message []byte) {
 	term, index := snapshotPosition(message)
 	path := snapshotPath(group, term, index)
-	s.log.Error("dropped a received snapshot: it has separate data, and Config.SeparateSnapshotData is not set", "data", path)
+	s.log.Error("dropped a received snapshot: separate data requires Config.SeparateSnapshotData", "data", path)
 	if err := s.api.call(s.ctx, http.MethodDelete, path, nil, nil); err != nil {
 		s.log.warn("failed to delete snapshot data", "data", path, "error", err)
 	}
@@ -183,7 +183,7 @@ type oneGroup[M any] struct {
 
 func (n oneGroup[M]) Step(ctx context.Context, envelope Envelope[M]) error {
 	if envelope.Group != 0 {
-		n.log.warn("dropped a received message: it belongs to a group, which requires StartGroups",
+		n.log.warn("dropped a received message: group delivery requires StartGroups",
 			"peer", hexID(envelope.Member), "group", envelope.Group)
 		return nil
 	}

@@ -26,7 +26,7 @@ type snapshotResult struct {
 }
 
 // A reporter is the subset of Groups that does not depend on the message type.
-type reportee interface {
+type reporter interface {
 	ReportUnreachable(member uint64)
 	ReportDropped(member, group uint64)
 	ReportSnapshot(member, group, replica uint64, received bool)
@@ -97,7 +97,7 @@ func (r *reports) complete(to address, position int, received bool) {
 }
 
 // deliver passes queued reports to Raft until ctx is done.
-func (r *reports) deliver(ctx context.Context, raft reportee) {
+func (r *reports) deliver(ctx context.Context, raft reporter) {
 	for {
 		select {
 		case <-r.wake:

@@ -51,7 +51,7 @@ func (c *Client[M]) encode(s *session[M], frames []frame, envelope Envelope[M]) 
 	}
 	switch {
 	case err != nil:
-		c.log.warn("dropped a message: cannot encode it", "peer", hexID(to.member), "group", to.group, "error", err)
+		c.log.warn("failed to encode a message; dropping it", "peer", hexID(to.member), "group", to.group, "error", err)
 		c.drop(f, false)
 	case isSplit:
 		c.enqueueLargeSnapshot(s, largeSnapshot{f.snapshot, joinSnapshot(message, data)})
@@ -102,10 +102,10 @@ func (c *Client[M]) drop(f frame, disconnected bool) {
 
 // write runs the session's POST /v1/messages.
 func (s *session[M]) write() error {
-	response, err := s.api.do(whenEnded(s.ctx, s.queue.close), http.MethodPost, messagesPath, io.NopCloser(s.queue))
+	response, err := s.api.do(withCloseHook(s.ctx, s.queue.close), http.MethodPost, messagesPath, io.NopCloser(s.queue))
 	if err != nil {
 		return fmt.Errorf("POST %s failed: %w", messagesPath, err)
 	}
 	response.Body.Close()
-	return errors.New("the sidecar ended POST " + messagesPath)
+	return errors.New("POST " + messagesPath + " closed by the sidecar")
 }

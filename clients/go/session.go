@@ -27,7 +27,7 @@ type session[M any] struct {
 	end   context.CancelCauseFunc
 	tasks sync.WaitGroup
 
-	began time.Time
+	startTime time.Time
 	// The time of the last clock tick, relative to startTime.
 	lastTick atomic.Int64
 
@@ -40,7 +40,7 @@ type session[M any] struct {
 
 // runSession runs one session and returns the error that terminated it. It calls connected once all requests are open.
 func (c *Client[M]) runSession(connected func()) error {
-	s := &session[M]{Client: c, began: time.Now(), queue: newSendQueue(),
+	s := &session[M]{Client: c, startTime: time.Now(), queue: newSendQueue(),
 		largeSnapshots: make(chan largeSnapshot, maxLargeSnapshots)}
 	s.snapshotSlots = make(chan struct{}, maxReceivedSnapshots)
 	s.ctx, s.end = context.WithCancelCause(c.closed)
@@ -144,7 +144,7 @@ func (s *session[M]) watchClock() error {
 	ticker := time.NewTicker(clockInterval)
 	defer ticker.Stop()
 	for {
-		now := time.Since(s.began)
+		now := time.Since(s.startTime)
 		if !s.isLive() {
 			return s.ctx.Err()
 		}
@@ -159,7 +159,7 @@ func (s *session[M]) watchClock() error {
 // isLive reports whether received messages may be delivered. It terminates the session if the process was suspended,
 // because a stale proposal in a socket buffer could overwrite newer writes.
 func (s *session[M]) isLive() bool {
-	if time.Since(s.began)-time.Duration(s.lastTick.Load()) >= maxSuspension {
+	if time.Since(s.startTime)-time.Duration(s.lastTick.Load()) >= maxSuspension {
 		s.end(errSuspended)
 	}
 	return s.ctx.Err() == nil

@@ -16,9 +16,9 @@ const (
 	// The number of large snapshots that may be queued. Raft sends one per replica and retries dropped ones.
 	maxLargeSnapshots = 256
 	// Above the sidecar's default of 4 concurrent transfers, and well below its connection limit.
-	maxUploadsToMember = 8
+	maxUploadsPerMember = 8
 	// Matches the sidecar's Retry-After header.
-	busyPause = time.Second
+	retryDelay = time.Second
 )
 
 var errNotConnected = errors.New("not connected to the sidecar")
@@ -38,7 +38,7 @@ func (c *Client[M]) enqueueLargeSnapshot(s *session[M], snapshot largeSnapshot) 
 		case s.largeSnapshots <- snapshot:
 			return
 		default:
-			c.log.warn("dropped a snapshot: too many are waiting", "peer", hexID(snapshot.to.member), "limit", maxLargeSnapshots)
+			c.log.warn("dropped a snapshot: the snapshot queue is full", "peer", hexID(snapshot.to.member), "limit", maxLargeSnapshots)
 		}
 	}
 	c.drop(frame{snapshot: snapshot.pendingSnapshot}, false)
@@ -78,7 +78,7 @@ func (s *session[M]) writeLargeSnapshot(snapshot largeSnapshot) error {
 		return err
 	}
 	if counts.Accepted+counts.Dropped != 1 {
-		return errors.New("the sidecar ended the request before it had read the snapshot")
+		return errors.New("the sidecar closed the request before reading the snapshot")
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (c *Client[M]) SendGroupSnapshotFile(ctx context.Context, snapshot Envelope
 				return err
 			}
 			select {
-			case <-time.After(busyPause):
+			case <-time.After(retryDelay):
 			case <-ctx.Done():
 				return errors.Join(err, ctx.Err())
 			}
@@ -152,7 +152,7 @@ func (s *session[M]) upload(ctx context.Context, f frame, post func(context.Cont
 	if err := s.peers.awaitMember(ctx, f.member); err != nil {
 		return err
 	}
-	stored, _ := s.uploadSlots.LoadOrStore(f.member, make(chan struct{}, maxUploadsToMember))
+	stored, _ := s.uploadSlots.LoadOrStore(f.member, make(chan struct{}, maxUploadsPerMember))
 	slots := stored.(chan struct{})
 	select {
 	case slots <- struct{}{}:

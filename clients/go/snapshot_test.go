@@ -12,7 +12,7 @@ import (
 
 var finished = sse("snapshot-status", `{"peer": "3", "status": "finish"}`)
 
-func TestSnapshotGetsExactlyOneReport(t *testing.T) {
+func TestSnapshotIsReportedExactlyOnce(t *testing.T) {
 	small := message{msgSnap, 3, "snapshot"}
 	separately := func(f *fixture, status int) {
 		f.statuses <- status
@@ -71,7 +71,7 @@ func TestSnapshotGetsExactlyOneReport(t *testing.T) {
 	}
 }
 
-func TestTwoSnapshotsToOneReplicaGetTwoReports(t *testing.T) {
+func TestEachSnapshotToSameReplicaIsReported(t *testing.T) {
 	f := connected(t)
 	f.Send([]message{{msgSnap, 3, "a"}, {msgSnap, 3, "b"}, {msgSnap, 3, "c"}})
 	f.events <- finished
@@ -79,7 +79,7 @@ func TestTwoSnapshotsToOneReplicaGetTwoReports(t *testing.T) {
 	f.expect(f.snapshots, "3/0/3 true", "3/0/3 false", "3/0/3 false")
 }
 
-func TestLargeSnapshotDataBypassesASnapshotCodec(t *testing.T) {
+func TestSnapshotCodecAvoidsCopyingLargeData(t *testing.T) {
 	for _, copies := range []bool{false, true} {
 		f := newFixture(t)
 		check := func(m message) {
@@ -96,14 +96,14 @@ func TestLargeSnapshotDataBypassesASnapshotCodec(t *testing.T) {
 	}
 }
 
-func TestSnapshotIsUnchangedBySplittingAndJoining(t *testing.T) {
+func TestSplitAndJoinSnapshotRoundTrip(t *testing.T) {
 	whole := append(encoded(message{msgSnap, 3, largeText}), fieldContext<<3|2, 1, 'c')
 	if !bytes.Equal(slices.Concat(joinSnapshot(splitSnapshot(whole))...), whole) {
-		t.Fatal("the encoding changed")
+		t.Fatal("split and join changed the encoding")
 	}
 }
 
-func TestHeartbeatsButNotEntriesOvertakeASnapshotThatIsBeingDecoded(t *testing.T) {
+func TestSnapshotDecodingDelaysEntriesButNotHeartbeats(t *testing.T) {
 	f, decoding := newFixture(t), make(chan string, 1)
 	f.codec.beforeUnmarshal = func(m message) {
 		if m.kind == msgSnap {

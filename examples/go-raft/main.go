@@ -11,7 +11,7 @@ import (
 )
 
 func main() {
-	join := flag.Bool("join", false, "begin without a log: this member has been added to a running cluster")
+	join := flag.Bool("join", false, "join a running cluster with an empty log")
 	options := must(server.ParseOptions())
 	s := open(options.Sidecar.Member, options.Members, options.Data, *join)
 	options.Sidecar.Draining = func() { go s.handOver() }

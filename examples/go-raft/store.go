@@ -64,10 +64,10 @@ type store struct {
 	leaderLost chan struct{}
 }
 
-func open(id uint64, urls map[uint64][]string, folder string, join bool) *store {
+func open(id uint64, urls map[uint64][]string, dir string, join bool) *store {
 	s := &store{id: id, storage: raft.NewMemoryStorage(), state: state{Keys: map[string]string{}, URLs: urls},
 		leaderLost: make(chan struct{})}
-	s.wal = must(wal.Open(folder, map[uint64]*raft.MemoryStorage{noGroup: s.storage}))
+	s.wal = must(wal.Open(dir, map[uint64]*raft.MemoryStorage{noGroup: s.storage}))
 	s.restore(must(s.storage.Snapshot()))
 	config := &raft.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: s.storage, Applied: s.applied,
 		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, MaxInflightBytes: maxInflightBytes, CheckQuorum: true, PreVote: true}
@@ -153,8 +153,8 @@ func (s *store) apply(entry *raftpb.Entry) bool {
 }
 
 func (s *store) done(id uint64, result string) {
-	if waits, isHere := s.waiting.LoadAndDelete(id); isHere {
-		waits.(chan string) <- result
+	if waiter, ok := s.waiting.LoadAndDelete(id); ok {
+		waiter.(chan string) <- result
 	}
 }
 
@@ -232,9 +232,9 @@ func (s *store) await(ctx context.Context, propose func(context.Context, uint64)
 	case result := <-applied:
 		return result, nil
 	case <-leaderLost:
-		return "", errors.New("it may or may not be applied: the leader has changed")
+		return "", errors.New("proposal outcome unknown: the leader changed")
 	case <-ctx.Done():
-		return "", fmt.Errorf("it may or may not be applied: %w", ctx.Err())
+		return "", fmt.Errorf("proposal outcome unknown: %w", ctx.Err())
 	}
 }
 

@@ -39,23 +39,23 @@ type node struct {
 }
 
 func main() {
-	sidecar := flag.String("node", "http://127.0.0.1:2381", "the sidecar's --listen-node")
-	beats := flag.Int64("beats", 0, "end after so many responses (0: never)")
+	sidecar := flag.String("node", "http://127.0.0.1:2381", "the sidecar's --listen-node address")
+	beats := flag.Int64("beats", 0, "exit after this many heartbeat responses (0 for no limit)")
 	flag.Parse()
 	n := &node{sidecar: *sidecar, out: make(chan *raftpb.Message, 1024)}
-	go again("send", n.send)
-	go again("read", n.read)
-	go again("events", n.listen)
+	go retryForever("send", n.send)
+	go retryForever("read", n.read)
+	go retryForever("events", n.readEvents)
 	for number := 1; *beats == 0 || n.responses.Load() < *beats; number++ {
-		if err := n.beat(number); err != nil {
-			log.Printf("beat: %v; again", err)
+		if err := n.sendHeartbeats(number); err != nil {
+			log.Printf("failed to send heartbeats: %v; retrying", err)
 		}
 		time.Sleep(500 * time.Millisecond)
 	}
 	fmt.Printf("%d heartbeat responses\n", n.responses.Load())
 }
 
-func (n *node) beat(number int) error {
+func (n *node) sendHeartbeats(number int) error {
 	var status struct{ Member string }
 	if err := n.getJSON("/v1/status", &status); err != nil {
 		return err
@@ -82,7 +82,7 @@ func (n *node) step(m *raftpb.Message) {
 	}
 }
 
-func (n *node) happened(name string, data map[string]any) {
+func (n *node) handleEvent(name string, data map[string]any) {
 	switch name {
 	case "run":
 		run, _ := data["run"].(string)
@@ -101,18 +101,18 @@ func (n *node) happened(name string, data map[string]any) {
 // send streams outgoing messages in one request until the sidecar closes it.
 func (n *node) send() error {
 	body, frames := io.Pipe()
-	ended := make(chan error, 1)
+	done := make(chan error, 1)
 	go func() {
 		response, err := http.Post(n.sidecar+"/v1/messages", "application/octet-stream", body)
 		if err == nil {
-			err = said(response)
+			err = responseError(response)
 		}
 		body.Close()
-		ended <- err
+		done <- err
 	}()
 	for {
 		select {
-		case err := <-ended:
+		case err := <-done:
 			return err
 		case m := <-n.out:
 			data, err := proto.Marshal(m)
@@ -121,7 +121,7 @@ func (n *node) send() error {
 			}
 			frame := binary.BigEndian.AppendUint64(nil, uint64(len(data)))
 			if _, err := frames.Write(append(frame, data...)); err != nil {
-				return <-ended
+				return <-done
 			}
 		}
 	}
@@ -153,7 +153,7 @@ func (n *node) read() error {
 }
 
 // readEvents handles server-sent events until the sidecar closes the response.
-func (n *node) listen() error {
+func (n *node) readEvents() error {
 	response, err := n.get("/v1/events")
 	if err != nil {
 		return err
@@ -170,46 +170,46 @@ func (n *node) listen() error {
 			if err := json.Unmarshal([]byte(value), &data); err != nil {
 				return err
 			}
-			n.happened(name, data)
+			n.handleEvent(name, data)
 		}
 	}
-	return fmt.Errorf("the sidecar ended its response: %v", lines.Err())
+	return fmt.Errorf("response closed by the sidecar: %v", lines.Err())
 }
 
-func again(what string, do func() error) {
+func retryForever(name string, do func() error) {
 	for {
-		log.Printf("%s: %v; again", what, do())
+		log.Printf("%s failed: %v; retrying", name, do())
 		time.Sleep(time.Second)
 	}
 }
 
-func said(response *http.Response) error {
+func responseError(response *http.Response) error {
 	defer response.Body.Close()
-	words, _ := io.ReadAll(response.Body) // A partial body is good enough for an error message.
-	return fmt.Errorf("%s %s", response.Status, words)
+	body, _ := io.ReadAll(response.Body) // A partial body is good enough for an error message.
+	return fmt.Errorf("%s %s", response.Status, body)
 }
 
 func (n *node) get(path string) (*http.Response, error) {
 	response, err := http.Get(n.sidecar + path)
 	if err == nil && response.StatusCode != http.StatusOK {
-		err = said(response)
+		err = responseError(response)
 	}
 	return response, err
 }
 
-func (n *node) getJSON(path string, into any) error {
+func (n *node) getJSON(path string, result any) error {
 	response, err := n.get(path)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
-	return json.NewDecoder(response.Body).Decode(into)
+	return json.NewDecoder(response.Body).Decode(result)
 }
 
 func id(hex string) *uint64 {
 	value, err := strconv.ParseUint(hex, 16, 64)
 	if err != nil {
-		log.Fatalf("the sidecar names a member %q, expected hexadecimal", hex)
+		log.Fatalf("invalid member ID %q from the sidecar: expected hexadecimal digits", hex)
 	}
 	return &value
 }

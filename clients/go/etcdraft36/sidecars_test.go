@@ -173,7 +173,7 @@ func TestRaftReplicatesWithoutGroups(t *testing.T) {
 	await(t, "the entry", func() bool { return follower.applied.Load() == 1 })
 }
 
-func TestRaftRecoversWhatTheClientDropsOfAStalledGroup(t *testing.T) {
+func TestRaftRecoversDroppedMessagesAfterGroupStall(t *testing.T) {
 	leader, follower := startGroups(t, 1), startGroups(t, 2)
 	for _, r := range leader.replicas {
 		r.elect(t)
@@ -192,10 +192,10 @@ func TestRaftRecoversWhatTheClientDropsOfAStalledGroup(t *testing.T) {
 		return follower.hasDropped.Load()
 	})
 	check(t, leader.replicas[2].Propose(context.Background(), []byte("healthy")))
-	await(t, "the entry of the healthy group", func() bool { return follower.replicas[2].applied.Load() == 1 })
+	await(t, "the healthy group's entry", func() bool { return follower.replicas[2].applied.Load() == 1 })
 	resume()
 
-	await(t, "all entries of the stalled group", func() bool { return follower.replicas[1].applied.Load() == proposed })
+	await(t, "the stalled group's entries", func() bool { return follower.replicas[1].applied.Load() == proposed })
 }
 
 func configOf(member uint64) sidecar.Config {
@@ -209,10 +209,10 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func await(t *testing.T, what string, condition func() bool) {
+func await(t *testing.T, description string, condition func() bool) {
 	t.Helper()
 	if !within(timeout, condition) {
-		t.Fatalf("waited %v for %s", timeout, what)
+		t.Fatalf("timed out after %v waiting for %s", timeout, description)
 	}
 }
 

@@ -25,7 +25,7 @@ use crate::error::Error;
 pub(crate) const CHUNK_BYTES: usize = 64 << 10;
 
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
-const ASK_TIMEOUT: Duration = Duration::from_secs(5);
+const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Error responses are one line, and the status of a large cluster is a few hundred KiB.
 const MAX_TEXT_BYTES: usize = 16 << 20;
 
@@ -57,7 +57,7 @@ impl Api {
         }
         if let Some(file) = &self.token_file {
             let token = fs::read_to_string(file)
-                .map_err(|reason| io::Error::other(format!("cannot read token file {}: {reason}", file.display())))?;
+                .map_err(|error| io::Error::other(format!("cannot read token file {}: {error}", file.display())))?;
             request = request.header(AUTHORIZATION, format!("Bearer {}", token.trim()));
         }
         let request = request.body(body).map_err(io::Error::other)?;
@@ -80,21 +80,21 @@ impl Api {
         let error =
             serde_json::from_slice::<Value>(&text).ok().and_then(|json| Some(json["error"].as_str()?.to_string()));
         let text = error.unwrap_or_else(|| String::from_utf8_lossy(&text).into_owned());
-        Err(Error::Refused { status: status.as_u16(), text })
+        Err(Error::Status { status: status.as_u16(), text })
     }
 
     /// Opens a streaming response. The timeout applies only to the response headers.
     pub async fn get(&self, path: &str) -> Result<ResponseBody, Error> {
-        timeout(ASK_TIMEOUT, self.request(Method::GET, path, &[], Empty::new())).await.map_err(io::Error::from)?
+        timeout(CALL_TIMEOUT, self.request(Method::GET, path, &[], Empty::new())).await.map_err(io::Error::from)?
     }
 
     /// Sends a short request with an optional JSON body and returns the response body.
-    pub async fn ask(&self, method: Method, path: &str, json: &str) -> Result<Bytes, Error> {
+    pub async fn call(&self, method: Method, path: &str, json: &str) -> Result<Bytes, Error> {
         let headers = [(CONTENT_TYPE.as_str(), "application/json")];
         let headers = if json.is_empty() { &headers[..0] } else { &headers };
         let body = Full::from(json.to_string());
-        let asked = async { self.request(method, path, headers, body).await?.text().await };
-        timeout(ASK_TIMEOUT, asked).await.map_err(io::Error::from)?
+        let response = async { self.request(method, path, headers, body).await?.text().await };
+        timeout(CALL_TIMEOUT, response).await.map_err(io::Error::from)?
     }
 }
 
@@ -123,19 +123,19 @@ pub(crate) struct ResponseBody {
 
 impl ResponseBody {
     /// Returns the next chunk, or `None` at the end of the body.
-    pub async fn piece(&mut self) -> Result<Option<Bytes>, Error> {
+    pub async fn chunk(&mut self) -> Result<Option<Bytes>, Error> {
         while let Some(frame) = self.body.frame().await {
-            if let Ok(piece) = frame.map_err(with_causes)?.into_data() {
-                return Ok(Some(piece));
+            if let Ok(chunk) = frame.map_err(with_causes)?.into_data() {
+                return Ok(Some(chunk));
             }
         }
         Ok(None)
     }
 
     /// Reads exactly `length` bytes.
-    pub async fn take(&mut self, length: usize) -> Result<Bytes, Error> {
+    pub async fn read_exact(&mut self, length: usize) -> Result<Bytes, Error> {
         while self.buffer.len() < length {
-            self.more().await?;
+            self.fill_buffer().await?;
         }
         let bytes = self.buffer.split_to(length).freeze();
         if length > 16 * BUFFER_BYTES {
@@ -146,28 +146,28 @@ impl ResponseBody {
     }
 
     /// Reads the next line and strips the line terminator.
-    pub async fn line(&mut self) -> Result<String, Error> {
+    pub async fn read_line(&mut self) -> Result<String, Error> {
         loop {
             if let Some(length) = self.buffer.iter().position(|&byte| byte == b'\n') {
                 let line = self.buffer.split_to(length + 1);
                 return Ok(String::from_utf8_lossy(&line).trim_end().to_string());
             }
-            self.more().await?;
+            self.fill_buffer().await?;
         }
     }
 
-    async fn more(&mut self) -> Result<(), Error> {
-        let piece = self.piece().await?.ok_or_else(|| io::Error::other("the sidecar ended its response"))?;
-        self.buffer.reserve(piece.len().max(CHUNK_BYTES));
-        self.buffer.extend_from_slice(&piece);
+    async fn fill_buffer(&mut self) -> Result<(), Error> {
+        let chunk = self.chunk().await?.ok_or_else(|| io::Error::other("response closed by the sidecar"))?;
+        self.buffer.reserve(chunk.len().max(CHUNK_BYTES));
+        self.buffer.extend_from_slice(&chunk);
         Ok(())
     }
 
     pub async fn text(&mut self) -> Result<Bytes, Error> {
-        while let Some(piece) = self.piece().await? {
-            self.buffer.extend_from_slice(&piece);
+        while let Some(chunk) = self.chunk().await? {
+            self.buffer.extend_from_slice(&chunk);
             if self.buffer.len() > MAX_TEXT_BYTES {
-                return Err(io::Error::other(format!("the response has more than {MAX_TEXT_BYTES} bytes")).into());
+                return Err(io::Error::other(format!("response exceeds the limit of {MAX_TEXT_BYTES} bytes")).into());
             }
         }
         Ok(self.buffer.split().freeze())

@@ -85,7 +85,10 @@ impl Client {
                 self.step(node, message);
             } else {
                 self.group_warning.call_once(|| {
-                    warn!(self.shared.log, "dropped a message of group {group} from {member:x}; use take_arrivals");
+                    warn!(
+                        self.shared.log,
+                        "dropped a message for group {group} from {member:x}: group messages require take_arrivals"
+                    );
                 });
             }
         }

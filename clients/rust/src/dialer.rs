@@ -50,27 +50,29 @@ impl Dialer {
             Some((Some(scheme @ ("http" | "https")), Some(host), "/")) => (scheme, host),
             _ => {
                 let form = "expected http(s)://HOST:PORT or unix:/PATH";
-                return Err(Error::Config(format!("the sidecar's URL is {:?}: {form}", config.url)));
+                return Err(Error::Config(format!("invalid sidecar URL {:?}: {form}", config.url)));
             }
         };
         let port = host.port_u16().unwrap_or(if scheme == "https" { 443 } else { 80 });
         let tcp = format!("{}:{port}", host.host());
-        let address = if scheme == "https" { secure(tcp, host.host(), config)? } else { Address::Tcp(tcp) };
+        let address = if scheme == "https" { tls_address(tcp, host.host(), config)? } else { Address::Tcp(tcp) };
         Ok(Dialer { address, host: host.to_string() })
     }
 
     pub async fn dial(&self) -> Result<Box<dyn Stream>, Error> {
         Ok(match &self.address {
-            Address::Tcp(address) => Box::new(tcp(address).await?),
+            Address::Tcp(address) => Box::new(connect_tcp(address).await?),
             #[cfg(unix)]
             Address::Unix(path) => Box::new(tokio::net::UnixStream::connect(path).await?),
             #[cfg(feature = "tls")]
-            Address::Tls { address, name, ca_file } => Box::new(tls::secure(tcp(address).await?, name, ca_file).await?),
+            Address::Tls { address, name, ca_file } => {
+                Box::new(tls::connect(connect_tcp(address).await?, name, ca_file).await?)
+            }
         })
     }
 }
 
-async fn tcp(address: &str) -> io::Result<TcpStream> {
+async fn connect_tcp(address: &str) -> io::Result<TcpStream> {
     let stream = TcpStream::connect(address).await?;
     // Detect a TCP self-connect: the kernel may pick an unused local destination port as the source
     // port.
@@ -84,15 +86,15 @@ async fn tcp(address: &str) -> io::Result<TcpStream> {
 }
 
 #[cfg(not(feature = "tls"))]
-fn secure(_: String, _: &str, config: &Config) -> Result<Address, Error> {
-    Err(Error::Config(format!("the sidecar's URL is {:?}: https needs the feature tls of this crate", config.url)))
+fn tls_address(_: String, _: &str, config: &Config) -> Result<Address, Error> {
+    Err(Error::Config(format!("invalid sidecar URL {:?}: https requires the tls feature", config.url)))
 }
 
 #[cfg(feature = "tls")]
-fn secure(address: String, host: &str, config: &Config) -> Result<Address, Error> {
+fn tls_address(address: String, host: &str, config: &Config) -> Result<Address, Error> {
     let name = host.trim_matches(['[', ']']).to_string();
     match config.ca_file.clone() {
         Some(ca_file) => Ok(Address::Tls { address, name, ca_file }),
-        None => Err(Error::Config(format!("the sidecar's URL is {:?}: https needs a ca_file", config.url))),
+        None => Err(Error::Config(format!("invalid sidecar URL {:?}: https requires Config::ca_file", config.url))),
     }
 }

@@ -10,7 +10,7 @@ use raft::eraftpb::Message;
 /// Within a group, the message's `from` and `to` are replica IDs, which may differ from member IDs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Envelope {
-    /// 1 or more. With 0 the message belongs to no group, as one of `Client::send`, and `member` is not used.
+    /// The group ID, or 0 for an ungrouped message, in which case `member` is ignored.
     pub group: u64,
     /// The recipient when sending, or the authenticated sender when receiving.
     pub member: u64,

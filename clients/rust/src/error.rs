@@ -11,7 +11,7 @@ pub enum Error {
     Config(String),
     /// The sidecar rejected the request.
     #[error("the sidecar responded with {status}: {text}")]
-    Refused {
+    Status {
         /// The HTTP status code.
         status: u16,
         /// The sidecar's error message.
@@ -30,15 +30,15 @@ pub enum Error {
 #[non_exhaustive]
 pub enum Stop {
     /// The member was removed from the cluster. Its ID must not be reused.
-    #[error("this member has been removed from the cluster, as member {told_by:x} says: {reason}")]
+    #[error("this member was removed from the cluster, as reported by member {reported_by:x}: {reason}")]
     Removed {
         /// The member that reported the removal.
-        told_by: u64,
+        reported_by: u64,
         /// The reason given by the reporting member.
         reason: String,
     },
     /// The sidecar belongs to another member.
-    #[error("the sidecar at {url} is that of member {member:x} in cluster {cluster:x}: expected {expected}")]
+    #[error("the sidecar at {url} belongs to member {member:x} in cluster {cluster:x}, not to {expected}")]
     WrongSidecar {
         /// The sidecar's URL.
         url: String,

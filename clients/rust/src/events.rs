@@ -20,7 +20,7 @@ use crate::throttled_log::ThrottledLog;
 
 /// Checks that the sidecar belongs to the configured member, and returns its peers.
 pub(crate) async fn check_status(api: &Api, config: &Config) -> Result<BTreeSet<u64>, Error> {
-    let status = parse(&api.ask(Method::GET, "/v1/status", "").await?)?;
+    let status = parse(&api.call(Method::GET, "/v1/status", "").await?)?;
     let (member, cluster) = (id(&status, "member")?, id(&status, "cluster")?);
     if (member, cluster) != (config.member, config.cluster) {
         let expected = format!("member {:x} in cluster {:x}", config.member, config.cluster);
@@ -35,10 +35,10 @@ pub(crate) struct Event {
 }
 
 impl Event {
-    pub async fn read(from: &mut ResponseBody) -> Result<Event, Error> {
+    pub async fn read(body: &mut ResponseBody) -> Result<Event, Error> {
         let mut name = String::new();
         loop {
-            match from.line().await?.split_once(": ") {
+            match body.read_line().await?.split_once(": ") {
                 Some(("event", value)) => name = value.into(),
                 Some(("data", value)) => return Ok(Event { name, data: parse(value.as_bytes())? }),
                 _ => {}
@@ -91,7 +91,12 @@ impl EventHandler {
             "snapshot-progress" | "snapshot-receiving" => {
                 if let Some(listener) = &config.snapshot_progress {
                     let (peer, group) = (id(data, "peer")?, decimal(&data["group"])?);
-                    drop(listener.try_send(SnapshotProgress::of(name == "snapshot-progress", peer, group, data)));
+                    drop(listener.try_send(SnapshotProgress::from_event(
+                        name == "snapshot-progress",
+                        peer,
+                        group,
+                        data,
+                    )));
                 }
             }
             "draining" => {
@@ -101,7 +106,7 @@ impl EventHandler {
             }
             // The missed events may include reports. Restarting the session reports all pending
             // messages as lost.
-            "missed" => return Err(io::Error::other(format!("missed {} events", data["events"])).into()),
+            "missed" => return Err(io::Error::other(format!("missed {} sidecar events", data["events"])).into()),
             "member-removed" => {
                 return Err(Stop::Removed {
                     reported_by: id(data, "reportedBy")?,

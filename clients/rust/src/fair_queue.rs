@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn small_messages_overtake_a_flooding_group() {
+    fn small_messages_overtake_flooding_group() {
         let mut queue = FairQueue::new(MAX_BYTES);
         while queue.push(message(11, 1, 1 << 20)).is_empty() {}
         for group in 2..10_002 {
@@ -187,14 +187,14 @@ mod tests {
     }
 
     #[test]
-    fn flooding_peer_loses_only_its_own_messages() {
+    fn flooding_peer_does_not_block_other_peers() {
         let mut queue = FairQueue::new(MAX_BYTES);
         while queue.push(message(11, 0, 1 << 20)).is_empty() {}
         assert!(queue.push(message(12, 0, 1 << 20)).is_empty());
     }
 
     #[test]
-    fn oversized_message_displaces_nothing_and_is_queued_once() {
+    fn accepts_one_oversized_message_without_evicting_others() {
         let mut queue = FairQueue::new(1 << 20);
         assert!(queue.push(message(11, 1, 1000)).is_empty());
         assert!(queue.push(message(11, 2, 2 << 20)).is_empty());
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn flooding_groups_make_space_for_the_large_entries_of_another() {
+    fn full_queue_evicts_flooding_groups_before_large_entries() {
         let mut queue = FairQueue::new(MAX_BYTES);
         let mut dropped = 0;
         for i in 0..120_000 {

@@ -22,7 +22,7 @@ pub(crate) const POST: &str = "POST /v1/messages";
 pub(crate) struct FakeSidecar {
     pub url: String,
     /// A summary of each received message or request, such as "message TO CONTEXT" or "peers JSON".
-    pub told: Receiver<String>,
+    pub recorded: Receiver<String>,
     pub script: Arc<Script>,
 }
 
@@ -40,28 +40,28 @@ pub(crate) struct Script {
     /// The streaming requests of the latest session, keyed by request line.
     requests: Mutex<HashMap<String, Box<dyn Connection>>>,
     request_opened: Condvar,
-    tell: Sender<String>,
+    recorder: Sender<String>,
 }
 
 pub(crate) trait Connection: Read + Write + Send {
-    fn again(&self) -> Box<dyn Connection>;
-    fn cut(&self);
+    fn duplicate(&self) -> Box<dyn Connection>;
+    fn disconnect(&self);
 }
 
 impl Connection for TcpStream {
-    fn again(&self) -> Box<dyn Connection> {
+    fn duplicate(&self) -> Box<dyn Connection> {
         Box::new(self.try_clone().unwrap())
     }
-    fn cut(&self) {
+    fn disconnect(&self) {
         self.shutdown(Shutdown::Both).unwrap();
     }
 }
 
 impl Connection for UnixStream {
-    fn again(&self) -> Box<dyn Connection> {
+    fn duplicate(&self) -> Box<dyn Connection> {
         Box::new(self.try_clone().unwrap())
     }
-    fn cut(&self) {
+    fn disconnect(&self) {
         self.shutdown(Shutdown::Both).unwrap();
     }
 }
@@ -86,7 +86,7 @@ impl FakeSidecar {
         token: Option<&'static str>,
         accept: impl Fn() -> Box<dyn Connection> + Send + 'static,
     ) -> FakeSidecar {
-        let (tell, told) = channel();
+        let (recorder, recorded) = channel();
         let script = Arc::new(Script {
             token,
             peer_statuses: Mutex::default(),
@@ -95,9 +95,9 @@ impl FakeSidecar {
             snapshot: Mutex::new("202 Accepted"),
             requests: Mutex::default(),
             request_opened: Condvar::new(),
-            tell,
+            recorder,
         });
-        let fake = FakeSidecar { url, told, script: script.clone() };
+        let fake = FakeSidecar { url, recorded, script: script.clone() };
         thread::spawn(move || {
             loop {
                 let (connection, script) = (accept(), script.clone());
@@ -111,13 +111,13 @@ impl FakeSidecar {
     pub fn await_session(&self) {
         let (requests, timeout) = (self.script.requests.lock().unwrap(), Duration::from_secs(60));
         let wait = self.script.request_opened.wait_timeout_while(requests, timeout, |all| !all.contains_key(POST));
-        assert!(!wait.unwrap().1.timed_out(), "no session");
+        assert!(!wait.unwrap().1.timed_out(), "timed out waiting for a session");
     }
 
     /// Writes to a streaming response in the current session.
     pub fn write(&self, request: &str, bytes: impl AsRef<[u8]>) {
         self.await_session();
-        let mut connection = self.script.requests.lock().unwrap()[request].again();
+        let mut connection = self.script.requests.lock().unwrap()[request].duplicate();
         connection.write_all(bytes.as_ref()).unwrap();
     }
 
@@ -129,8 +129,8 @@ impl FakeSidecar {
         self.await_session();
     }
 
-    pub fn cut(&self, request: &str) {
-        self.expect_reconnect(request, |connection| connection.cut());
+    pub fn disconnect(&self, request: &str) {
+        self.expect_reconnect(request, |connection| connection.disconnect());
     }
 }
 
@@ -153,46 +153,46 @@ impl Script {
             name @ (EVENTS | MESSAGES | MESSAGES_WITH_SEPARATE_DATA | SNAPSHOTS) => {
                 // Register before responding, because the response triggers the client's next
                 // request.
-                self.register(name, request.get_ref().again());
+                self.register(name, request.get_ref().duplicate());
                 respond(&mut request, "200 OK", if name == EVENTS { b"event: run\ndata: {}\n\n" } else { b"" });
             }
             POST if body.is_chunked => {
-                self.register(POST, request.get_ref().again());
+                self.register(POST, request.get_ref().duplicate());
                 while let Some(message) = body.message(&mut request) {
-                    self.tell(format!("message {message}"));
+                    self.record(format!("message {message}"));
                     drop(self.read_gate.lock());
                 }
             }
             POST => {
-                self.tell(format!("large {}", body.message(&mut request).unwrap()));
+                self.record(format!("large {}", body.message(&mut request).unwrap()));
                 respond(&mut request, "200 OK", self.counts.lock().unwrap().as_bytes());
             }
             "PUT /v1/snapshot-rate" => {
-                self.tell(format!("rate {}", String::from_utf8(body.rest(&mut request)).unwrap()));
+                self.record(format!("rate {}", String::from_utf8(body.rest(&mut request)).unwrap()));
                 respond(&mut request, "200 OK", b"");
             }
             "POST /v1/snapshots?file=a%26b" => {
                 let message = body.message(&mut request).unwrap();
-                self.tell(format!("file {message} and {} bytes", body.rest(&mut request).len()));
+                self.record(format!("file {message} and {} bytes", body.rest(&mut request).len()));
                 respond(&mut request, *self.snapshot.lock().unwrap(), b"");
             }
             "POST /v1/snapshots" => {
                 let message = body.message(&mut request).unwrap();
                 let data = String::from_utf8(body.rest(&mut request)).unwrap();
-                self.tell(format!("snapshot {message} {data}"));
+                self.record(format!("snapshot {message} {data}"));
                 respond(&mut request, *self.snapshot.lock().unwrap(), b"");
             }
             "GET /v1/snapshots/7-1200" => respond(&mut request, *self.snapshot.lock().unwrap(), b"contents"),
             "PUT /v1/peers" => {
                 let peers = String::from_utf8(body.rest(&mut request)).unwrap();
                 let status = self.peer_statuses.lock().unwrap().pop_front().unwrap_or("200 OK");
-                self.tell(format!("peers {peers}"));
+                self.record(format!("peers {peers}"));
                 respond(&mut request, status, b"");
             }
             // The client disconnected before sending a request.
             "" => {}
             other => {
-                self.tell(other.to_string());
+                self.record(other.to_string());
                 respond(&mut request, "204 No Content", b"");
             }
         }
@@ -203,16 +203,16 @@ impl Script {
         self.request_opened.notify_all();
     }
 
-    fn tell(&self, text: String) {
+    fn record(&self, text: String) {
         // The test may already have finished.
-        drop(self.tell.send(text));
+        drop(self.recorder.send(text));
     }
 }
 
-fn line(from: &mut impl BufRead) -> String {
+fn line(reader: &mut impl BufRead) -> String {
     let mut line = String::new();
     // The line is empty if the client has disconnected.
-    drop(from.read_line(&mut line));
+    drop(reader.read_line(&mut line));
     line.trim_end().to_string()
 }
 
@@ -231,12 +231,12 @@ struct Body {
 
 impl Body {
     /// Reads `length` bytes. Returns `None` at the end of the body or if the connection is closed.
-    fn take(&mut self, length: usize, from: &mut impl BufRead) -> Option<Vec<u8>> {
-        let mut taken = Vec::new();
-        while taken.len() < length {
+    fn take(&mut self, length: usize, reader: &mut impl BufRead) -> Option<Vec<u8>> {
+        let mut bytes = Vec::new();
+        while bytes.len() < length {
             if self.length == 0 {
                 let mut header = String::new();
-                if !self.is_chunked || from.read_line(&mut header).ok()? == 0 {
+                if !self.is_chunked || reader.read_line(&mut header).ok()? == 0 {
                     return None;
                 }
                 self.length = usize::from_str_radix(header.trim_end(), 16).unwrap();
@@ -245,25 +245,25 @@ impl Body {
                     return None;
                 }
             }
-            let mut piece = vec![0; self.length.min(length - taken.len())];
-            from.read_exact(&mut piece).ok()?;
-            self.length -= piece.len();
-            taken.append(&mut piece);
+            let mut chunk = vec![0; self.length.min(length - bytes.len())];
+            reader.read_exact(&mut chunk).ok()?;
+            self.length -= chunk.len();
+            bytes.append(&mut chunk);
             if self.length == 0 && self.is_chunked {
-                line(from);
+                line(reader);
             }
         }
-        Some(taken)
+        Some(bytes)
     }
 
-    fn message(&mut self, from: &mut impl BufRead) -> Option<String> {
-        let length = u64::from_be_bytes(self.take(8, from)?.try_into().unwrap());
+    fn message(&mut self, reader: &mut impl BufRead) -> Option<String> {
+        let length = u64::from_be_bytes(self.take(8, reader)?.try_into().unwrap());
         let mut message = Message::default();
-        message.merge_from_bytes(&self.take(length as usize, from)?).unwrap();
+        message.merge_from_bytes(&self.take(length as usize, reader)?).unwrap();
         Some(format!("{} {}", message.to, String::from_utf8_lossy(&message.context)))
     }
 
-    fn rest(&mut self, from: &mut impl BufRead) -> Vec<u8> {
-        std::iter::from_fn(|| self.take(1, from)).flatten().collect()
+    fn rest(&mut self, reader: &mut impl BufRead) -> Vec<u8> {
+        std::iter::from_fn(|| self.take(1, reader)).flatten().collect()
     }
 }

@@ -44,22 +44,22 @@ pub(crate) struct Frame {
 }
 
 impl Frame {
-    pub async fn read(from: &mut ResponseBody) -> Result<Frame, Error> {
+    pub async fn read(response: &mut ResponseBody) -> Result<Frame, Error> {
         let (mut separate_data_bytes, mut group, mut member) = (None, 0, None);
-        let mut length = from.take(size_of::<u64>()).await?.get_u64();
+        let mut length = response.read_exact(size_of::<u64>()).await?.get_u64();
         if length == SEPARATE {
-            let mut header = from.take(2 * size_of::<u64>()).await?;
+            let mut header = response.read_exact(2 * size_of::<u64>()).await?;
             (separate_data_bytes, length) = (Some(header.get_u64()), header.get_u64());
         }
         if length == ENVELOPE {
-            let mut header = from.take(3 * size_of::<u64>()).await?;
+            let mut header = response.read_exact(3 * size_of::<u64>()).await?;
             (group, member, length) = (header.get_u64(), Some(header.get_u64()), header.get_u64());
         }
         let length = usize::try_from(length)
             .ok()
             .filter(|_| length <= MAX_LENGTH)
             .ok_or_else(|| io::Error::other(format!("invalid frame length {length}")))?;
-        Ok(Frame { separate_data_bytes, body: from.take(length).await?, group, member })
+        Ok(Frame { separate_data_bytes, body: response.read_exact(length).await?, group, member })
     }
 
     pub fn decode(self) -> io::Result<Envelope> {

@@ -80,9 +80,9 @@ impl Inbox {
     }
 
     /// Updates the state, then wakes the node outside the lock.
-    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+    fn update<T>(&self, update: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock().unwrap();
-        let result = change(&mut state);
+        let result = update(&mut state);
         let was_woken = mem::replace(&mut state.is_woken, true);
         drop(state);
         if !was_woken {
@@ -115,7 +115,7 @@ impl Inbox {
         let mut pending = Some(envelope);
         loop {
             let space_available = pin!(self.space_available.notified());
-            self.change(|state| {
+            self.update(|state| {
                 let admitted = pending.take_if(|envelope| state.reserve(envelope, bytes));
                 state.arrivals.messages.extend(admitted);
             });
@@ -128,7 +128,7 @@ impl Inbox {
 
     fn push_proposal(&self, proposal: Message, bytes: usize) {
         let from = proposal.from;
-        let is_queued = self.change(|state| {
+        let is_queued = self.update(|state| {
             let fits = state.proposals.is_empty()
                 || state.proposals.len() < MAX_MESSAGES && state.proposal_bytes + bytes <= MAX_PROPOSAL_BYTES;
             if fits {
@@ -147,11 +147,11 @@ impl Inbox {
 
     /// Adds reports for Raft.
     pub fn report(&self, report: impl FnOnce(&mut Arrivals)) {
-        self.change(|state| report(&mut state.arrivals));
+        self.update(|state| report(&mut state.arrivals));
     }
 
     pub fn stop(&self, reason: Stop) {
-        self.change(|state| state.stop = Some(reason));
+        self.update(|state| state.stop = Some(reason));
     }
 
     pub fn take(&self) -> Result<Arrivals, Stop> {

@@ -66,9 +66,9 @@ impl Peers {
         Peers { state: Mutex::default(), changed: Notify::new(), outbox, log: log.clone(), retry_log }
     }
 
-    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+    fn update<T>(&self, update: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock().unwrap();
-        let result = change(&mut state);
+        let result = update(&mut state);
         self.outbox.hold(&state.missing());
         result
     }
@@ -79,7 +79,7 @@ impl Peers {
         let removed: Vec<_> = removed.iter().map(|id| format!("{id:x}")).collect();
         let json = json!({ "peers": peers, "removed": removed }).to_string();
         let (sender, receiver) = channel();
-        self.change(|state| state.sets.push(Arc::new(PeerSet { members, json, result: Mutex::new(Some(sender)) })));
+        self.update(|state| state.sets.push(Arc::new(PeerSet { members, json, result: Mutex::new(Some(sender)) })));
         self.changed.notify_one();
         receiver
     }
@@ -95,7 +95,7 @@ impl Peers {
     pub async fn synchronize(&self, api: &Api) -> Infallible {
         let mut accepted: Option<Arc<PeerSet>> = None;
         loop {
-            let desired = self.change(|state| {
+            let desired = self.update(|state| {
                 let desired = state.sets.last()?.clone();
                 // The request may remove the omitted members even if its response is lost.
                 state.known.retain(|member| desired.members.contains(member));
@@ -106,9 +106,9 @@ impl Peers {
                 continue;
             };
             accepted = None;
-            match api.ask(Method::PUT, "/v1/peers", &set.json).await {
+            match api.call(Method::PUT, "/v1/peers", &set.json).await {
                 Ok(_) => {
-                    self.change(|state| {
+                    self.update(|state| {
                         let index = state.sets.iter().position(|each| Arc::ptr_eq(each, &set)).unwrap_or_default();
                         state.sets.drain(..index).for_each(|superseded| superseded.complete(Ok(())));
                         state.known.clone_from(&set.members);
@@ -116,9 +116,9 @@ impl Peers {
                     set.complete(Ok(()));
                     accepted = Some(set);
                 }
-                Err(reason @ Error::Refused { status: 400 | 409 | 413 | 415, .. }) => {
+                Err(reason @ Error::Status { status: 400 | 409 | 413 | 415, .. }) => {
                     error!(self.log, "failed to update peers: {reason}");
-                    self.change(|state| state.sets.retain(|each| !Arc::ptr_eq(each, &set)));
+                    self.update(|state| state.sets.retain(|each| !Arc::ptr_eq(each, &set)));
                     set.complete(Err(reason));
                 }
                 Err(reason) => {

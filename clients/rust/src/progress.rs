@@ -35,7 +35,7 @@ pub struct SnapshotProgress {
 }
 
 impl SnapshotProgress {
-    pub(crate) fn of(outbound: bool, peer: u64, group: u64, data: &Value) -> SnapshotProgress {
+    pub(crate) fn from_event(outbound: bool, peer: u64, group: u64, data: &Value) -> SnapshotProgress {
         let text = |name: &str| data[name].as_str().map(String::from);
         let retries = data["retries"].as_object().into_iter().flatten();
         SnapshotProgress {

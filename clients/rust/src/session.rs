@@ -90,12 +90,12 @@ impl Shared {
             let was_connected = self.is_connected.send_replace(false);
             self.inbox.end_session();
             self.outbox.end_session();
-            let reason = reason.unwrap_or_else(|| io::Error::other("a task panicked").into());
+            let reason = reason.unwrap_or_else(|| io::Error::other("session task panicked").into());
             if let Error::Stop(stop) = reason {
                 return self.inbox.stop(stop);
             }
             if was_connected {
-                warn!(self.log, "session with the sidecar ended; reconnecting: {reason}");
+                warn!(self.log, "lost the connection to the sidecar; reconnecting: {reason}");
             } else if !is_outage {
                 warn!(self.log, "cannot connect to the sidecar; retrying: {reason}");
             }
@@ -159,7 +159,7 @@ impl Shared {
             self.inbox.tick()?;
             match (decoded, separate_data_bytes) {
                 (Ok(envelope), None) => self.inbox.push(envelope, bytes).await,
-                (Ok(envelope), Some(data_bytes)) => self.pass_separate_snapshot(envelope, data_bytes).await,
+                (Ok(envelope), Some(data_bytes)) => self.deliver_separate_snapshot(envelope, data_bytes).await,
                 (Err(reason), _) => {
                     self.decode_log.warn(format_args!("skipped an undecodable message of {bytes} bytes: {reason}"));
                 }
@@ -167,7 +167,7 @@ impl Shared {
         }
     }
 
-    async fn pass_separate_snapshot(&self, envelope: Envelope, data_bytes: u64) {
+    async fn deliver_separate_snapshot(&self, envelope: Envelope, data_bytes: u64) {
         let metadata = envelope.message.get_snapshot().get_metadata();
         let path = snapshot_path(envelope.group, metadata.term, metadata.index);
         let listener = self.config.separate_snapshots.as_ref();
@@ -178,14 +178,14 @@ impl Shared {
             self.log,
             "dropped a snapshot with separate data at {path}: Config::separate_snapshots is unset or full"
         );
-        if let Err(reason) = self.api.ask(Method::DELETE, &path, "").await {
+        if let Err(reason) = self.api.call(Method::DELETE, &path, "").await {
             warn!(self.log, "failed to delete {path}: {reason}");
         }
     }
 
     async fn write_messages(self: Arc<Self>) -> Result<Infallible, Error> {
         self.api.request(Method::POST, MESSAGES, &[], OutboxBody(self.outbox.clone())).await?;
-        Err(io::Error::other("the sidecar ended the request").into())
+        Err(io::Error::other("POST /v1/messages closed by the sidecar").into())
     }
 
     /// Posts large snapshots one at a time, so that only one encoded copy is in memory.
@@ -207,7 +207,8 @@ impl Shared {
         let counts = events::parse(&response.text().await?)?;
         match ["accepted", "dropped"].iter().filter_map(|name| counts[name].as_u64()).sum() {
             1u64 => Ok(()),
-            _ => Err(io::Error::other(format!("the sidecar did not read it: {counts}")).into()),
+            _ => Err(io::Error::other(format!("the sidecar closed the request before reading the snapshot: {counts}"))
+                .into()),
         }
     }
 }

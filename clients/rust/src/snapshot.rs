@@ -28,11 +28,11 @@ use crate::session::Shared;
 
 const SNAPSHOTS: &str = "/v1/snapshots";
 /// The channel capacity in chunks, large enough to keep both threads busy.
-const CHUNKS: usize = 4;
+const CHANNEL_CAPACITY: usize = 4;
 /// Above the sidecar's default of 4 concurrent transfers, and well below its connection limit.
-const MAX_UPLOADS_TO_MEMBER: usize = 8;
+const MAX_UPLOADS_PER_MEMBER: usize = 8;
 /// Matches the sidecar's `Retry-After` header.
-const BUSY_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// How long an upload waits for a session. Connecting to a running sidecar is much faster.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -54,19 +54,19 @@ impl Snapshots {
     }
 
     pub fn send(&self, to: Address, message: &Message, data: impl Read) -> Result<(), Error> {
-        self.send_in_turn(to, message, |frame| self.post(SNAPSHOTS.into(), frame, data))
+        self.upload(to, message, |frame| self.post(SNAPSHOTS.into(), frame, data))
     }
 
     pub fn send_file(&self, to: Address, message: &Message, name: &str) -> Result<(), Error> {
-        self.send_in_turn(to, message, |frame| self.post(file_path(name), frame, io::empty()))
+        self.upload(to, message, |frame| self.post(file_path(name), frame, io::empty()))
     }
 
     /// Like `send_file`, but retries while the sidecar responds with 503.
     pub fn send_file_with_retry(&self, to: Address, message: &Message, name: &str) -> Result<(), Error> {
-        self.send_in_turn(to, message, |frame| {
+        self.upload(to, message, |frame| {
             loop {
                 match self.post(file_path(name), frame.clone(), io::empty()) {
-                    Err(Error::Refused { status: 503, .. }) => thread::sleep(BUSY_PAUSE),
+                    Err(Error::Status { status: 503, .. }) => thread::sleep(RETRY_DELAY),
                     response => return response,
                 }
             }
@@ -76,11 +76,13 @@ impl Snapshots {
     pub fn set_rate(&self, bytes_per_second: u64) -> Result<(), Error> {
         let json = json!({ "bytesPerSecond": bytes_per_second }).to_string();
         wait(
-            self.spawn(|shared| async move { shared.api.ask(Method::PUT, "/v1/snapshot-rate", &json).await.map(drop) }),
+            self.spawn(
+                |shared| async move { shared.api.call(Method::PUT, "/v1/snapshot-rate", &json).await.map(drop) },
+            ),
         )
     }
 
-    fn send_in_turn(
+    fn upload(
         &self,
         to: Address,
         message: &Message,
@@ -90,30 +92,31 @@ impl Snapshots {
             let kind = message.get_msg_type();
             return Err(io::Error::other(format!("cannot send {kind:?} as a snapshot")).into());
         }
-        let new_turns = || Arc::new(Semaphore::new(MAX_UPLOADS_TO_MEMBER));
-        let turns = self.uploads.lock().unwrap().entry(to.member).or_insert_with(new_turns).clone();
-        let _turn = wait(self.spawn(|shared| async move {
-            let turn = turns.acquire_owned().await.map_err(io::Error::other)?;
+        let new_semaphore = || Arc::new(Semaphore::new(MAX_UPLOADS_PER_MEMBER));
+        let semaphore = self.uploads.lock().unwrap().entry(to.member).or_insert_with(new_semaphore).clone();
+        let _permit = wait(self.spawn(|shared| async move {
+            let permit = semaphore.acquire_owned().await.map_err(io::Error::other)?;
             // On timeout, track_snapshot below reports the failure.
             drop(
                 timeout(SESSION_TIMEOUT, shared.is_connected.subscribe().wait_for(|&is_connected| is_connected)).await,
             );
-            Ok(turn)
+            Ok(permit)
         }));
         let outbox = &self.shared.outbox;
         let session = outbox.track_snapshot(to).ok_or_else(|| io::Error::other("not connected to the sidecar"))?;
         let response = frame::encode(to, message).map_err(Error::from).and_then(post);
         // After 202 or 502, the sidecar emits the result as an event.
-        if !matches!(response, Ok(()) | Err(Error::Refused { status: 502, .. })) {
+        if !matches!(response, Ok(()) | Err(Error::Status { status: 502, .. })) {
             outbox.fail_snapshot(session, to);
         }
         response
     }
 
     fn post(&self, path: String, frame: Bytes, mut data: impl Read) -> Result<(), Error> {
-        let (chunks, body) = mpsc::channel(CHUNKS);
-        let response = self
-            .spawn(|shared| async move { shared.api.request(Method::POST, &path, &[], Posted(body)).await.map(drop) });
+        let (chunks, body) = mpsc::channel(CHANNEL_CAPACITY);
+        let response = self.spawn(|shared| async move {
+            shared.api.request(Method::POST, &path, &[], UploadBody(body)).await.map(drop)
+        });
         let written = write(frame, &mut data, &chunks);
         drop(chunks);
         let response = wait(response);
@@ -126,21 +129,21 @@ impl Snapshots {
         group: u64,
         term: u64,
         index: u64,
-        take: impl FnOnce(&mut dyn Read) -> io::Result<T>,
+        read: impl FnOnce(&mut dyn Read) -> io::Result<T>,
     ) -> Result<T, Error> {
         let path = snapshot_path(group, term, index);
-        let (chunks, received) = mpsc::channel(CHUNKS);
-        let (begun, getting) = oneshot::channel();
-        let from = path.clone();
+        let (chunks, received) = mpsc::channel(CHANNEL_CAPACITY);
+        let (started, start_result) = oneshot::channel();
+        let request_path = path.clone();
         drop(self.spawn(|shared| async move {
-            let response = shared.api.request(Method::GET, &from, &[], Empty::new()).await;
+            let response = shared.api.request(Method::GET, &request_path, &[], Empty::new()).await;
             let mut response = match response {
                 Ok(response) => response,
-                Err(reason) => return begun.send(Err(reason)).map_err(drop),
+                Err(reason) => return started.send(Err(reason)).map_err(drop),
             };
-            begun.send(Ok(())).map_err(drop)?;
+            started.send(Ok(())).map_err(drop)?;
             loop {
-                let chunk = response.piece().await.map(Option::unwrap_or_default).map_err(io::Error::other);
+                let chunk = response.chunk().await.map(Option::unwrap_or_default).map_err(io::Error::other);
                 let is_last = !matches!(&chunk, Ok(bytes) if !bytes.is_empty());
                 chunks.send(chunk).await.map_err(drop)?;
                 if is_last {
@@ -148,10 +151,10 @@ impl Snapshots {
                 }
             }
         }));
-        wait(getting)?;
-        let taken = take(&mut Received { chunks: received, rest: Bytes::new(), is_whole: false })?;
-        wait(self.spawn(|shared| async move { shared.api.ask(Method::DELETE, &path, "").await }))?;
-        Ok(taken)
+        wait(start_result)?;
+        let result = read(&mut DownloadReader { chunks: received, rest: Bytes::new(), is_eof: false })?;
+        wait(self.spawn(|shared| async move { shared.api.call(Method::DELETE, &path, "").await }))?;
+        Ok(result)
     }
 
     /// Runs a task on the client's thread. The channel closes without a value if the client is
@@ -189,9 +192,9 @@ fn write(frame: Bytes, data: &mut impl Read, chunks: &mpsc::Sender<Chunk>) -> io
 }
 
 /// The request body of `POST /v1/snapshots`.
-struct Posted(mpsc::Receiver<Chunk>);
+struct UploadBody(mpsc::Receiver<Chunk>);
 
-impl Body for Posted {
+impl Body for UploadBody {
     type Data = Bytes;
     type Error = Box<dyn AnyError + Send + Sync>;
 
@@ -199,22 +202,22 @@ impl Body for Posted {
         Poll::Ready(match ready!(self.0.poll_recv(context)) {
             Some(Ok(chunk)) if chunk.is_empty() => None,
             Some(chunk) => Some(chunk.map(Frame::data).map_err(Into::into)),
-            None => Some(Err("the snapshot data was not read to its end".into())),
+            None => Some(Err("snapshot upload aborted before the end of the data".into())),
         })
     }
 }
 
-struct Received {
+struct DownloadReader {
     chunks: mpsc::Receiver<Chunk>,
     rest: Bytes,
-    is_whole: bool,
+    is_eof: bool,
 }
 
-impl Read for Received {
+impl Read for DownloadReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.rest.is_empty() && !self.is_whole {
+        if self.rest.is_empty() && !self.is_eof {
             self.rest = self.chunks.blocking_recv().unwrap_or_else(|| Err(io::Error::other("the client is closed")))?;
-            self.is_whole = self.rest.is_empty();
+            self.is_eof = self.rest.is_empty();
         }
         let length = buffer.len().min(self.rest.len());
         self.rest.copy_to_slice(&mut buffer[..length]);

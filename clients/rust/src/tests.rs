@@ -16,38 +16,38 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const FINISHED: &str = "id: 1\nevent: snapshot-status\ndata: {\"peer\": \"3\", \"status\": \"finish\"}\n\n";
 
 /// Wraps a client so that tests can read its inbox without a Raft node.
-struct Tested {
+struct TestClient {
     client: Client,
     woken: Receiver<()>,
     reports: Vec<String>,
 }
 
-impl Tested {
-    fn start(fake: &FakeSidecar) -> Tested {
-        Tested::with(Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() })
+impl TestClient {
+    fn start(fake: &FakeSidecar) -> TestClient {
+        TestClient::with(Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() })
     }
 
-    fn with(config: Config) -> Tested {
+    fn with(config: Config) -> TestClient {
         let (wake, woken) = channel();
-        let config = Config { log: Logger::root(Printed, slog::o!()), ..config };
+        let config = Config { log: Logger::root(StdoutDrain, slog::o!()), ..config };
         let client = Client::start(config, move || wake.send(()).unwrap_or_default()).unwrap();
-        Tested { client, woken, reports: Vec::new() }
+        TestClient { client, woken, reports: Vec::new() }
     }
 
     /// Waits for the given message or report, skipping unreachable reports, which can occur at any
     /// time.
-    fn expect(&mut self, wanted: &str) {
+    fn expect(&mut self, expected: &str) {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             while !self.reports.is_empty() {
                 let report = self.reports.remove(0);
-                if report == wanted {
+                if report == expected {
                     return;
                 }
-                assert!(report.starts_with("unreachable"), "{report}, expected {wanted}");
+                assert!(report.starts_with("unreachable"), "expected {expected}, got {report}");
             }
             let left = deadline.saturating_duration_since(Instant::now());
-            self.woken.recv_timeout(left).unwrap_or_else(|_| panic!("no {wanted}"));
+            self.woken.recv_timeout(left).unwrap_or_else(|_| panic!("timed out waiting for {expected}"));
             let arrived = self.client.shared.inbox.take().unwrap();
             self.reports.extend(arrived.unreachable.iter().map(|peer| format!("unreachable {peer}")));
             self.reports
@@ -59,7 +59,7 @@ impl Tested {
 
     /// Retries until the message is queued, because the client drops messages until it is
     /// connected.
-    fn send_until_taken<'a>(&self, fake: impl Into<Option<&'a FakeSidecar>>, message: &Message) {
+    fn send_until_queued<'a>(&self, fake: impl Into<Option<&'a FakeSidecar>>, message: &Message) {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             let before = self.client.dropped();
@@ -67,7 +67,7 @@ impl Tested {
             if self.client.dropped() == before {
                 break;
             }
-            assert!(Instant::now() < deadline, "every message is dropped");
+            assert!(Instant::now() < deadline, "timed out waiting for a message to be queued");
             thread::sleep(Duration::from_millis(1));
         }
         if let Some(fake) = fake.into() {
@@ -76,9 +76,9 @@ impl Tested {
     }
 }
 
-struct Printed;
+struct StdoutDrain;
 
-impl Drain for Printed {
+impl Drain for StdoutDrain {
     type Ok = ();
     type Err = Never;
 
@@ -104,37 +104,37 @@ fn frame(message: &Message) -> Vec<u8> {
     [&(bytes.len() as u64).to_be_bytes(), &bytes[..]].concat()
 }
 
-fn expect(fake: &FakeSidecar, wanted: &str) {
-    let told = fake.told.recv_timeout(TIMEOUT).unwrap_or_else(|_| panic!("no {wanted}"));
-    assert!(told == wanted, "{told}, expected {wanted}");
+fn expect(fake: &FakeSidecar, expected: &str) {
+    let recorded = fake.recorded.recv_timeout(TIMEOUT).unwrap_or_else(|_| panic!("timed out waiting for {expected}"));
+    assert!(recorded == expected, "expected {expected}, got {recorded}");
 }
 
 #[test]
-fn messages_keep_their_order_in_both_directions() {
+fn preserves_message_order_in_both_directions() {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
-    tested.send_until_taken(&fake, &heartbeat(3, "first"));
+    let mut harness = TestClient::start(&fake);
+    harness.send_until_queued(&fake, &heartbeat(3, "first"));
     let large = "x".repeat(1 << 20);
-    tested.client.send(vec![heartbeat(3, "second"), heartbeat(3, &large), heartbeat(3, "")]);
+    harness.client.send(vec![heartbeat(3, "second"), heartbeat(3, &large), heartbeat(3, "")]);
     for text in ["second", &large, ""] {
         expect(&fake, &format!("message 3 {text}"));
     }
     fake.write(MESSAGES, [frame(&heartbeat(1, "one")), frame(&heartbeat(1, &large))].concat());
-    tested.expect("one");
-    tested.expect(&large);
+    harness.expect("one");
+    harness.expect(&large);
 }
 
 #[test]
-fn groups_arrive_with_their_member_and_are_told_of_their_drops() {
+fn delivers_group_messages_and_drop_reports() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
+    let harness = TestClient::start(&fake);
     let message = message(MessageType::MsgPropose, 1, "in a group");
     fake.write(MESSAGES, [b"ENVELOPE", &7u64.to_be_bytes()[..], &11u64.to_be_bytes(), &frame(&message)].concat());
     fake.write(EVENTS, "event: groups-dropped\ndata: {\"peer\": \"b\", \"groups\": [\"8\"]}\n\n");
     let (mut messages, mut dropped) = (Vec::new(), Vec::new());
     while messages.is_empty() || dropped.is_empty() {
-        tested.woken.recv_timeout(TIMEOUT).expect("a message and a drop");
-        let arrivals = tested.client.take_arrivals().unwrap();
+        harness.woken.recv_timeout(TIMEOUT).expect("timed out waiting for a message and a drop report");
+        let arrivals = harness.client.take_arrivals().unwrap();
         messages.extend(arrivals.messages);
         dropped.extend(arrivals.dropped);
     }
@@ -143,123 +143,123 @@ fn groups_arrive_with_their_member_and_are_told_of_their_drops() {
 }
 
 #[test]
-fn messages_pass_proposals_that_wait_for_a_leader() {
+fn holds_proposals_until_leader_is_known() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
+    let harness = TestClient::start(&fake);
     let config = raft::Config { id: 1, ..raft::Config::default() };
     let storage = MemStorage::new_with_conf_state((vec![1, 3], vec![]));
-    let mut node = RawNode::new(&config, storage, &Logger::root(Printed, slog::o!())).unwrap();
+    let mut node = RawNode::new(&config, storage, &Logger::root(StdoutDrain, slog::o!())).unwrap();
     let mut proposal = message(MessageType::MsgPropose, 1, "");
     proposal.set_entries(vec![Entry::default()].into());
     let mut beat = heartbeat(1, "");
     beat.term = 1;
 
     fake.write(MESSAGES, frame(&proposal));
-    tested.woken.recv_timeout(TIMEOUT).unwrap();
-    tested.client.deliver(&mut node).unwrap();
+    harness.woken.recv_timeout(TIMEOUT).unwrap();
+    harness.client.deliver(&mut node).unwrap();
     assert!(!node.has_ready(), "{:?}", node.ready());
 
     fake.write(MESSAGES, frame(&beat));
-    tested.woken.recv_timeout(TIMEOUT).unwrap();
-    tested.client.deliver(&mut node).unwrap();
+    harness.woken.recv_timeout(TIMEOUT).unwrap();
+    harness.client.deliver(&mut node).unwrap();
     let sent: Vec<_> = node.ready().take_persisted_messages().iter().map(Message::get_msg_type).collect();
     assert_eq!(sent, [MessageType::MsgHeartbeatResponse, MessageType::MsgPropose]);
 }
 
 #[test]
-fn peers_are_unreachable_when_their_messages_were_in_a_broken_connection() {
+fn reports_unreachable_when_connection_breaks() {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
-    tested.send_until_taken(&fake, &heartbeat(3, "taken"));
-    tested.client.shared.inbox.take().unwrap();
-    fake.cut(POST);
-    tested.expect("unreachable 3");
-    tested.send_until_taken(&fake, &heartbeat(3, "again"));
+    let mut harness = TestClient::start(&fake);
+    harness.send_until_queued(&fake, &heartbeat(3, "taken"));
+    harness.client.shared.inbox.take().unwrap();
+    fake.disconnect(POST);
+    harness.expect("unreachable 3");
+    harness.send_until_queued(&fake, &heartbeat(3, "again"));
 }
 
 #[test]
-fn what_is_sent_without_a_sidecar_is_reported() {
-    let mut tested = Tested::with(Config { url: "unix:/nowhere".into(), ..Config::default() });
-    tested.client.send(vec![heartbeat(3, ""), message(MessageType::MsgSnapshot, 5, "")]);
-    assert_eq!(tested.client.dropped(), 2);
-    tested.expect("snapshot 5 Failure");
+fn reports_drops_when_sidecar_is_unavailable() {
+    let mut harness = TestClient::with(Config { url: "unix:/nowhere".into(), ..Config::default() });
+    harness.client.send(vec![heartbeat(3, ""), message(MessageType::MsgSnapshot, 5, "")]);
+    assert_eq!(harness.client.dropped(), 2);
+    harness.expect("snapshot 5 Failure");
 }
 
 /// Runs a scenario that completes a snapshot to member 3, and asserts exactly one report.
-fn end_snapshot(end: impl FnOnce(&FakeSidecar, &Tested), status: SnapshotStatus) {
+fn assert_single_snapshot_report(end: impl FnOnce(&FakeSidecar, &TestClient), status: SnapshotStatus) {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
-    tested.send_until_taken(&fake, &heartbeat(2, "connected"));
-    end(&fake, &tested);
-    tested.expect(&format!("snapshot 3 {status:?}"));
+    let mut harness = TestClient::start(&fake);
+    harness.send_until_queued(&fake, &heartbeat(2, "connected"));
+    end(&fake, &harness);
+    harness.expect(&format!("snapshot 3 {status:?}"));
     // A duplicate report would arrive before the next snapshot's report.
     fake.write(EVENTS, FINISHED);
-    while fake.told.try_recv().is_ok() {}
-    tested.send_until_taken(&fake, &heartbeat(2, "connected again"));
-    tested.client.send(vec![message(MessageType::MsgSnapshot, 5, "next")]);
+    while fake.recorded.try_recv().is_ok() {}
+    harness.send_until_queued(&fake, &heartbeat(2, "connected again"));
+    harness.client.send(vec![message(MessageType::MsgSnapshot, 5, "next")]);
     fake.write(EVENTS, FINISHED.replace('3', "5"));
-    tested.expect("snapshot 5 Finish");
+    harness.expect("snapshot 5 Finish");
 }
 
 #[test]
-fn a_snapshot_as_a_message_ends_once() {
+fn reports_inline_snapshot_once() {
     let snapshot = message(MessageType::MsgSnapshot, 3, "snapshot");
-    end_snapshot(
-        |fake, tested| {
-            tested.send_until_taken(fake, &snapshot);
+    assert_single_snapshot_report(
+        |fake, harness| {
+            harness.send_until_queued(fake, &snapshot);
             fake.write(EVENTS, FINISHED);
         },
         SnapshotStatus::Finish,
     );
-    end_snapshot(
-        |fake, tested| {
-            tested.send_until_taken(fake, &snapshot);
-            fake.cut(POST);
+    assert_single_snapshot_report(
+        |fake, harness| {
+            harness.send_until_queued(fake, &snapshot);
+            fake.disconnect(POST);
         },
         SnapshotStatus::Failure,
     );
 }
 
 #[test]
-fn a_snapshot_with_data_ends_once() {
+fn reports_snapshot_with_separate_data_once() {
     let snapshot = message(MessageType::MsgSnapshot, 3, "snapshot");
-    end_snapshot(
-        |fake, tested| {
-            tested.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
+    assert_single_snapshot_report(
+        |fake, harness| {
+            harness.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
             expect(fake, "snapshot 3 snapshot contents");
             fake.write(EVENTS, FINISHED);
         },
         SnapshotStatus::Finish,
     );
-    end_snapshot(
-        |fake, tested| {
+    assert_single_snapshot_report(
+        |fake, harness| {
             *fake.script.snapshot.lock().unwrap() = "503 Service Unavailable";
-            let refused = tested.client.send_snapshot(&snapshot, "contents".as_bytes());
-            assert!(matches!(refused, Err(Error::Refused { status: 503, .. })), "{refused:?}");
+            let result = harness.client.send_snapshot(&snapshot, "contents".as_bytes());
+            assert!(matches!(result, Err(Error::Status { status: 503, .. })), "{result:?}");
         },
         SnapshotStatus::Failure,
     );
-    end_snapshot(
-        |fake, tested| {
-            tested.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
-            fake.cut(EVENTS);
+    assert_single_snapshot_report(
+        |fake, harness| {
+            harness.client.send_snapshot(&snapshot, "contents".as_bytes()).unwrap();
+            fake.disconnect(EVENTS);
         },
         SnapshotStatus::Failure,
     );
-    end_snapshot(
-        |_, tested| {
-            let failed = tested.client.send_snapshot(&snapshot, "data".as_bytes().chain(Unreadable));
-            assert_eq!(failed.unwrap_err().to_string(), "the disk has failed");
+    assert_single_snapshot_report(
+        |_, harness| {
+            let failed = harness.client.send_snapshot(&snapshot, "data".as_bytes().chain(FailingReader));
+            assert_eq!(failed.unwrap_err().to_string(), "disk failure");
         },
         SnapshotStatus::Failure,
     );
 }
 
 #[test]
-fn a_snapshot_from_a_file_ends_once() {
-    end_snapshot(
-        |fake, tested| {
-            tested.client.send_snapshot_file(&message(MessageType::MsgSnapshot, 3, "snapshot"), "a&b").unwrap();
+fn reports_file_snapshot_once() {
+    assert_single_snapshot_report(
+        |fake, harness| {
+            harness.client.send_snapshot_file(&message(MessageType::MsgSnapshot, 3, "snapshot"), "a&b").unwrap();
             expect(fake, "file 3 snapshot and 0 bytes");
             fake.write(EVENTS, FINISHED);
         },
@@ -268,73 +268,73 @@ fn a_snapshot_from_a_file_ends_once() {
 }
 
 #[test]
-fn the_rate_of_snapshots_is_set_and_their_progress_is_told() {
+fn sets_snapshot_rate_and_reports_progress() {
     let fake = FakeSidecar::start();
-    let (tell, told) = sync_channel(1);
+    let (listener, recorded) = sync_channel(1);
     let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
-    let tested = Tested::with(Config { snapshot_progress: Some(tell), ..config });
-    tested.client.set_snapshot_rate(65536).unwrap();
+    let harness = TestClient::with(Config { snapshot_progress: Some(listener), ..config });
+    harness.client.set_snapshot_rate(65536).unwrap();
     expect(&fake, r#"rate {"bytesPerSecond":65536}"#);
     let data = r#"{"peer":"b","state":"sending","phase":"resuming","remainingSeconds":1.5,"retries":{"damaged":2}}"#;
     fake.write(EVENTS, format!("event: snapshot-progress\ndata: {data}\n\n"));
-    let progress = told.recv_timeout(TIMEOUT).unwrap();
+    let progress = recorded.recv_timeout(TIMEOUT).unwrap();
     assert_eq!((progress.outbound, progress.peer, progress.state.as_str()), (true, 11, "resuming"));
     assert_eq!((progress.remaining, progress.retries["damaged"]), (Some(Duration::from_millis(1500)), 2));
 }
 
 #[test]
-fn draining_is_reported() {
+fn reports_draining() {
     let fake = FakeSidecar::start();
     let (draining, reported) = sync_channel(1);
     let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
-    let _tested = Tested::with(Config { draining: Some(draining), ..config });
+    let _harness = TestClient::with(Config { draining: Some(draining), ..config });
     fake.write(EVENTS, "event: draining\ndata: {\"graceSeconds\":5.0}\n\n");
     reported.recv_timeout(TIMEOUT).unwrap();
 }
 
-struct Unreadable;
+struct FailingReader;
 
-impl Read for Unreadable {
+impl Read for FailingReader {
     fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
-        Err(io::Error::other("the disk has failed"))
+        Err(io::Error::other("disk failure"))
     }
 }
 
 #[test]
-fn received_data_is_deleted_when_all_of_it_was_taken() {
+fn deletes_snapshot_data_after_complete_read() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
-    let receive = || tested.client.receive_snapshot(7, 1200, |data| io::read_to_string(data));
+    let harness = TestClient::start(&fake);
+    let receive = || harness.client.receive_snapshot(7, 1200, |data| io::read_to_string(data));
     *fake.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 9";
     assert!(matches!(receive(), Err(Error::Io(_))));
     *fake.script.snapshot.lock().unwrap() = "404 Not Found";
-    assert!(matches!(receive(), Err(Error::Refused { status: 404, .. })));
+    assert!(matches!(receive(), Err(Error::Status { status: 404, .. })));
     *fake.script.snapshot.lock().unwrap() = "200 OK\r\nContent-Length: 8";
     assert_eq!(receive().unwrap(), "contents");
     expect(&fake, "DELETE /v1/snapshots/7-1200");
 }
 
 #[test]
-fn peers_are_set_again_when_the_sidecar_was_started_again() {
+fn resends_peers_after_reconnect() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
+    let harness = TestClient::start(&fake);
     let urls = |url: &str| vec![url.to_string()];
-    tested.client.set_peers([(31, urls("http://127.0.0.1:1"))], [4]);
-    let wanted = r#"peers {"peers":{"1f":{"urls":["http://127.0.0.1:1"]}},"removed":["4"]}"#;
-    expect(&fake, wanted);
-    fake.cut(EVENTS);
-    expect(&fake, wanted);
+    harness.client.set_peers([(31, urls("http://127.0.0.1:1"))], [4]);
+    let expected = r#"peers {"peers":{"1f":{"urls":["http://127.0.0.1:1"]}},"removed":["4"]}"#;
+    expect(&fake, expected);
+    fake.disconnect(EVENTS);
+    expect(&fake, expected);
 }
 
 #[test]
-fn peers_are_retried_and_messages_to_new_peers_wait() {
+fn holds_messages_to_new_peers_until_update_succeeds() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
+    let harness = TestClient::start(&fake);
     fake.await_session();
     let mut statuses = fake.script.peer_statuses.lock().unwrap();
     statuses.extend(["500 Internal Server Error", "401 Unauthorized"]);
-    let result = tested.client.set_peers([(3, vec![]), (4, vec![])], []);
-    tested.client.send(vec![heartbeat(4, "new"), heartbeat(3, "known")]);
+    let result = harness.client.set_peers([(3, vec![]), (4, vec![])], []);
+    harness.client.send(vec![heartbeat(4, "new"), heartbeat(3, "known")]);
     expect(&fake, "message 3 known");
     drop(statuses);
     for _ in 0..3 {
@@ -345,93 +345,93 @@ fn peers_are_retried_and_messages_to_new_peers_wait() {
 }
 
 #[test]
-fn invalid_peers_fail_and_the_previous_set_applies() {
+fn restores_previous_peers_when_update_is_invalid() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
-    tested.client.set_peers([], [7]).recv_timeout(TIMEOUT).unwrap().unwrap();
+    let harness = TestClient::start(&fake);
+    harness.client.set_peers([], [7]).recv_timeout(TIMEOUT).unwrap().unwrap();
     fake.script.peer_statuses.lock().unwrap().push_back("400 Bad Request");
-    let result = tested.client.set_peers([], [8]).recv_timeout(TIMEOUT).unwrap();
-    assert!(matches!(result, Err(Error::Refused { status: 400, .. })), "{result:?}");
+    let result = harness.client.set_peers([], [8]).recv_timeout(TIMEOUT).unwrap();
+    assert!(matches!(result, Err(Error::Status { status: 400, .. })), "{result:?}");
     for removed in [7, 8, 7] {
         expect(&fake, &format!(r#"peers {{"peers":{{}},"removed":["{removed}"]}}"#));
     }
 }
 
 #[test]
-fn heartbeat_overtakes_a_full_queue_of_entries() {
+fn heartbeat_overtakes_queued_entries() {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
+    let mut harness = TestClient::start(&fake);
     fake.await_session();
     let gate = fake.script.read_gate.lock().unwrap();
-    tested.client.send(vec![message(MessageType::MsgAppend, 3, &"x".repeat(1 << 20)); 40]);
-    tested.expect("unreachable 3");
-    tested.client.send(vec![heartbeat(3, "urgent")]);
+    harness.client.send(vec![message(MessageType::MsgAppend, 3, &"x".repeat(1 << 20)); 40]);
+    harness.expect("unreachable 3");
+    harness.client.send(vec![heartbeat(3, "urgent")]);
     drop(gate);
-    let position = fake.told.iter().take(10).position(|told| told == "message 3 urgent");
+    let position = fake.recorded.iter().take(10).position(|recorded| recorded == "message 3 urgent");
     assert!(position.is_some());
 }
 
 #[test]
-fn end_of_any_request_discards_received_messages() {
+fn discards_received_messages_when_any_request_closes() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
+    let harness = TestClient::start(&fake);
     for request in [EVENTS, MESSAGES, SNAPSHOTS, POST] {
         fake.await_session();
-        tested.client.take_arrivals().unwrap();
-        while tested.woken.try_recv().is_ok() {}
+        harness.client.take_arrivals().unwrap();
+        while harness.woken.try_recv().is_ok() {}
         fake.write(MESSAGES, frame(&message(MessageType::MsgPropose, 1, "stale")));
-        tested.woken.recv_timeout(TIMEOUT).unwrap();
-        fake.cut(request);
-        assert_eq!(tested.client.take_arrivals().unwrap().messages, []);
+        harness.woken.recv_timeout(TIMEOUT).unwrap();
+        fake.disconnect(request);
+        assert_eq!(harness.client.take_arrivals().unwrap().messages, []);
     }
 }
 
 #[test]
-fn suspension_ends_the_session_without_delivering() {
+fn discards_stale_messages_after_suspension() {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
+    let mut harness = TestClient::start(&fake);
     fake.expect_reconnect(MESSAGES, |connection| {
-        tested.client.shared.inbox.simulate_suspension();
+        harness.client.shared.inbox.simulate_suspension();
         // The ticker may have closed the connection already.
         drop(connection.write_all(&frame(&heartbeat(1, "stale"))));
     });
     fake.write(MESSAGES, frame(&heartbeat(1, "fresh")));
-    tested.expect("fresh");
+    harness.expect("fresh");
 }
 
 #[test]
-fn undecodable_message_is_skipped() {
+fn skips_undecodable_message() {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
+    let mut harness = TestClient::start(&fake);
     fake.write(MESSAGES, [&1u64.to_be_bytes()[..], &[0xff], &frame(&heartbeat(1, "next"))].concat());
-    tested.expect("next");
+    harness.expect("next");
 }
 
 #[test]
-fn two_snapshots_to_one_replica_get_two_reports() {
+fn reports_each_snapshot_to_same_replica() {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
+    let mut harness = TestClient::start(&fake);
     fake.await_session();
-    tested.client.send(vec![message(MessageType::MsgSnapshot, 3, ""); 2]);
+    harness.client.send(vec![message(MessageType::MsgSnapshot, 3, ""); 2]);
     fake.write(EVENTS, FINISHED);
-    tested.expect("snapshot 3 Finish");
+    harness.expect("snapshot 3 Finish");
     fake.write(EVENTS, "event: missed\ndata: {\"events\": 1}\n\n");
-    tested.expect("snapshot 3 Failure");
+    harness.expect("snapshot 3 Failure");
 }
 
 #[test]
-fn large_snapshot_has_its_own_request_and_ends_once() {
+fn sends_large_snapshot_in_separate_request() {
     let data = "x".repeat(1 << 20);
     for (counts, status) in [(r#"{"accepted": 1}"#, SnapshotStatus::Finish), ("{}", SnapshotStatus::Failure)] {
-        let send = |fake: &FakeSidecar, tested: &Tested| {
+        let send = |fake: &FakeSidecar, harness: &TestClient| {
             *fake.script.counts.lock().unwrap() = counts;
-            tested.client.send(vec![message(MessageType::MsgSnapshot, 3, &data)]);
+            harness.client.send(vec![message(MessageType::MsgSnapshot, 3, &data)]);
             expect(fake, &format!("large 3 {data}"));
             if status == SnapshotStatus::Finish {
                 fake.write(EVENTS, FINISHED);
             }
         };
-        end_snapshot(send, status);
+        assert_single_snapshot_report(send, status);
     }
 }
 
@@ -443,78 +443,78 @@ fn marked_snapshot() -> Vec<u8> {
 }
 
 #[test]
-fn separate_data_is_deleted_without_opt_in() {
+fn deletes_separate_data_when_disabled() {
     let fake = FakeSidecar::start();
-    let mut tested = Tested::start(&fake);
+    let mut harness = TestClient::start(&fake);
     fake.write(SNAPSHOTS, [marked_snapshot(), frame(&heartbeat(1, "next"))].concat());
     expect(&fake, "DELETE /v1/snapshots/7-1200");
-    tested.expect("next");
+    harness.expect("next");
 }
 
 #[test]
-fn separate_data_is_announced_after_opt_in() {
+fn announces_separate_data_when_enabled() {
     let fake = FakeSidecar::start();
     let (listener, snapshots) = sync_channel(1);
     let config = Config { url: fake.url.clone(), member: 1, cluster: 2, ..Config::default() };
-    let _tested = Tested::with(Config { separate_snapshots: Some(listener), ..config });
+    let _harness = TestClient::with(Config { separate_snapshots: Some(listener), ..config });
     fake.write(MESSAGES_WITH_SEPARATE_DATA, marked_snapshot());
     assert_eq!(snapshots.recv_timeout(TIMEOUT).unwrap().data_bytes, 8);
 }
 
 /// Waits for the client to stop and returns the reason.
-fn stopped(tested: &Tested) -> Stop {
+fn await_stop(harness: &TestClient) -> Stop {
     loop {
-        tested.woken.recv_timeout(TIMEOUT).expect("a reason to stop");
-        if let Err(stop) = tested.client.shared.inbox.take() {
+        harness.woken.recv_timeout(TIMEOUT).expect("timed out waiting for the client to stop");
+        if let Err(stop) = harness.client.shared.inbox.take() {
             return stop;
         }
     }
 }
 
 #[test]
-fn a_removed_member_stops() {
+fn stops_when_member_is_removed() {
     let fake = FakeSidecar::start();
-    let tested = Tested::start(&fake);
+    let harness = TestClient::start(&fake);
     let event = "id: 1\nevent: member-removed\ndata: {\"reportedBy\": \"3\", \"reason\": \"gone\"}\n\n";
     fake.write(EVENTS, event);
-    let wanted = "this member has been removed from the cluster, as member 3 says: gone";
-    assert_eq!(stopped(&tested).to_string(), wanted);
+    let expected = "this member was removed from the cluster, as reported by member 3: gone";
+    assert_eq!(await_stop(&harness).to_string(), expected);
 }
 
 #[test]
-fn a_node_says_nothing_to_the_sidecar_of_another_member() {
+fn stops_when_sidecar_belongs_to_another_member() {
     let fake = FakeSidecar::start();
-    let tested = Tested::with(Config { url: fake.url.clone(), member: 5, cluster: 2, ..Config::default() });
-    tested.client.set_peers([(3, Vec::new())], []);
-    let wanted = " is that of member 1 in cluster 2: expected member 5 in cluster 2";
-    let stop = stopped(&tested).to_string();
-    assert!(stop.ends_with(wanted), "{stop}");
-    assert!(fake.told.try_recv().is_err());
+    let harness = TestClient::with(Config { url: fake.url.clone(), member: 5, cluster: 2, ..Config::default() });
+    harness.client.set_peers([(3, Vec::new())], []);
+    let expected = " belongs to member 1 in cluster 2, not to member 5 in cluster 2";
+    let stop = await_stop(&harness).to_string();
+    assert!(stop.ends_with(expected), "{stop}");
+    assert!(fake.recorded.try_recv().is_err());
 }
 
 #[test]
-fn an_address_can_be_a_unix_socket_and_need_a_token() {
-    let folder = env::temp_dir().join(format!("rafthttp-{}", process::id()));
-    fs::create_dir(&folder).unwrap();
-    let fake = FakeSidecar::start_at_socket(&folder.join("socket"), "secret");
-    let token_file = folder.join("token");
+fn connects_over_unix_socket_with_token() {
+    let dir = env::temp_dir().join(format!("rafthttp-{}", process::id()));
+    fs::create_dir(&dir).unwrap();
+    let fake = FakeSidecar::start_at_socket(&dir.join("socket"), "secret");
+    let token_file = dir.join("token");
     fs::write(&token_file, "secret\n").unwrap();
     let config =
         Config { url: fake.url.clone(), member: 1, cluster: 2, token_file: Some(token_file), ..Config::default() };
-    Tested::with(config).send_until_taken(&fake, &heartbeat(3, "hello"));
-    fs::remove_dir_all(folder).unwrap();
+    TestClient::with(config).send_until_queued(&fake, &heartbeat(3, "hello"));
+    fs::remove_dir_all(dir).unwrap();
 }
 
 #[test]
-fn an_address_of_another_form_is_refused() {
+fn rejects_invalid_url() {
     for url in ["", "127.0.0.1:2381", "ftp://a:1", "http://", "http://a:1/v1", "unix:relative"] {
-        let refused = Client::start(Config { url: url.into(), ..Config::default() }, || ()).err().unwrap().to_string();
-        assert!(refused.ends_with("expected http(s)://HOST:PORT or unix:/PATH"), "{refused}");
+        let result = Client::start(Config { url: url.into(), ..Config::default() }, || ()).err().unwrap().to_string();
+        assert!(result.ends_with("expected http(s)://HOST:PORT or unix:/PATH"), "{result}");
     }
 }
 
 /// Returns a message with every field set, including those that etcd lacks or uses differently.
-fn full(kind: MessageType, index: u64) -> Message {
+fn full_message(kind: MessageType, index: u64) -> Message {
     let mut entry = Entry { index: index + 1, term: 7, sync_log: true, ..Entry::default() };
     (entry.data, entry.context) = ("data".into(), "context of an entry".into());
     let mut message = message(kind, 2, "context");
@@ -530,50 +530,50 @@ fn full(kind: MessageType, index: u64) -> Message {
 }
 
 /// Waits until both nodes are attached, and the streams from member 1 to member 2 are open.
-fn await_streams(sender: &Tested, receiver: &Tested) {
+fn await_streams(sender: &TestClient, receiver: &TestClient) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let shared = &sender.client.shared;
-        let status = runtime.block_on(shared.api.ask(hyper::Method::GET, "/v1/status", ""));
+        let status = runtime.block_on(shared.api.call(hyper::Method::GET, "/v1/status", ""));
         let status = status.and_then(|json| crate::events::parse(&json)).unwrap_or_default();
         let lanes = &status["peers"][0]["lanes"];
         let is_connected = [sender, receiver].iter().all(|each| *each.client.shared.is_connected.borrow());
         if is_connected && lanes["msgapp"]["attached"] == true && lanes["message"]["attached"] == true {
             return;
         }
-        assert!(Instant::now() < deadline, "no streams: {status}");
+        assert!(Instant::now() < deadline, "timed out waiting for streams: {status}");
         thread::sleep(Duration::from_millis(10));
     }
 }
 
 #[test]
 #[ignore = "needs two sidecars, which RustClientIT starts"]
-fn messages_and_snapshots_arrive_unchanged_between_real_sidecars() {
-    let of_test = |name| env::var(name).unwrap();
-    let (token_file, ca_file) = (Some(of_test("TOKEN_FILE").into()), Some(of_test("CA_FILE").into()));
+fn round_trips_messages_and_snapshots_through_real_sidecars() {
+    let env_var = |name| env::var(name).unwrap();
+    let (token_file, ca_file) = (Some(env_var("TOKEN_FILE").into()), Some(env_var("CA_FILE").into()));
     let config = Config { cluster: 1, ..Config::default() };
-    let sender = Config { url: of_test("SIDECAR_1"), member: 1, token_file, ca_file, ..config.clone() };
-    let mut sender = Tested::with(sender);
+    let sender = Config { url: env_var("SIDECAR_1"), member: 1, token_file, ca_file, ..config.clone() };
+    let mut sender = TestClient::with(sender);
     let (listener, separate) = sync_channel(1);
     let receiver =
-        Tested::with(Config { url: of_test("SIDECAR_2"), member: 2, separate_snapshots: Some(listener), ..config });
+        TestClient::with(Config { url: env_var("SIDECAR_2"), member: 2, separate_snapshots: Some(listener), ..config });
     await_streams(&sender, &receiver);
     let receive = || loop {
-        receiver.woken.recv_timeout(5 * TIMEOUT).expect("a message");
+        receiver.woken.recv_timeout(5 * TIMEOUT).expect("timed out waiting for a message");
         if let Some(Envelope { message, .. }) = receiver.client.shared.inbox.take().unwrap().messages.pop() {
             return message;
         }
     };
     let kinds = [MessageType::MsgAppend, MessageType::MsgHeartbeat, MessageType::MsgSnapshot];
     for (index, kind) in (1..).zip(kinds) {
-        let message = full(kind, index);
-        sender.send_until_taken(None, &message);
+        let message = full_message(kind, index);
+        sender.send_until_queued(None, &message);
         assert_eq!(receive(), message);
     }
     sender.expect("snapshot 2 Finish");
 
-    let (snapshot, data) = (full(MessageType::MsgSnapshot, 9), vec![b'x'; 3 << 20]);
+    let (snapshot, data) = (full_message(MessageType::MsgSnapshot, 9), vec![b'x'; 3 << 20]);
     sender.client.send_snapshot(&snapshot, &data[..]).unwrap();
     let marked = separate.recv_timeout(TIMEOUT).unwrap();
     assert_eq!((&marked.envelope.message, marked.data_bytes), (&snapshot, 3 << 20));
@@ -585,7 +585,7 @@ fn messages_and_snapshots_arrive_unchanged_between_real_sidecars() {
     sender.expect("snapshot 2 Finish");
 
     let take = || loop {
-        receiver.woken.recv_timeout(TIMEOUT).expect("a message");
+        receiver.woken.recv_timeout(TIMEOUT).expect("timed out waiting for a message");
         if let Some(envelope) = receiver.client.take_arrivals().unwrap().messages.pop() {
             return envelope;
         }
@@ -599,7 +599,7 @@ fn messages_and_snapshots_arrive_unchanged_between_real_sidecars() {
         if group == 7 {
             sender.client.send_group_snapshot(&snapshot, "of 7".as_bytes()).unwrap();
         } else {
-            fs::write(of_test("SNAPSHOT_SOURCE_DIR") + "/data", "of 8").unwrap();
+            fs::write(env_var("SNAPSHOT_SOURCE_DIR") + "/data", "of 8").unwrap();
             sender.client.send_group_snapshot_file(&snapshot, "data").unwrap();
         }
         assert_eq!(separate.recv_timeout(TIMEOUT).unwrap().envelope.group, group);
@@ -611,7 +611,7 @@ fn messages_and_snapshots_arrive_unchanged_between_real_sidecars() {
     }
 
     // The snapshot is twice the size of either sidecar's heap.
-    let mut large = full(MessageType::MsgSnapshot, 10);
+    let mut large = full_message(MessageType::MsgSnapshot, 10);
     large.mut_snapshot().data = (0..251).collect::<Vec<u8>>().repeat((256 << 20) / 251 + 1).into();
     sender.client.send(vec![large.clone()]);
     assert!(receive() == large);

@@ -28,28 +28,28 @@ func newLayout(groups, local uint64, members map[uint64][]string) (layout, error
 	l := layout{groups, local, slices.Sorted(maps.Keys(members))}
 	switch {
 	case groups < 1 || groups > maxGroups:
-		return l, fmt.Errorf("--groups is %d: expected 1 to %d", groups, maxGroups)
+		return l, fmt.Errorf("invalid --groups %d: must be between 1 and %d", groups, maxGroups)
 	case len(members) > positions:
-		return l, fmt.Errorf("--members has %d members: expected at most %d", len(members), positions)
+		return l, fmt.Errorf("too many members in --members: %d (limit %d)", len(members), positions)
 	case members[local] == nil:
-		return l, fmt.Errorf("--id is %x: expected one of --members, %x", local, l.members)
+		return l, fmt.Errorf("--id %x is not listed in --members %x", local, l.members)
 	}
 	return l, nil
 }
 
 // pin stores the layout next to the log, or fails if a different layout is already stored. Changing the layout would
 // assign existing keys and votes to the wrong replicas.
-func (l layout) pin(folder string) error {
-	path := filepath.Join(folder, "layout")
-	wanted := fmt.Sprintf("member %x of %x with %d groups", l.local, l.members, l.groups)
+func (l layout) pin(dir string) error {
+	path := filepath.Join(dir, "layout")
+	want := fmt.Sprintf("member %x of %x with %d groups", l.local, l.members, l.groups)
 	found, err := os.ReadFile(path)
 	switch {
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return err
 	case len(found) == 0:
-		return errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(path, []byte(wanted), 0o600))
-	case string(found) != wanted:
-		return fmt.Errorf("%s has the data of %s, but the options say %s", folder, found, wanted)
+		return errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(path, []byte(want), 0o600))
+	case string(found) != want:
+		return fmt.Errorf("layout mismatch: %s was created for %s, but the options specify %s", dir, found, want)
 	}
 	return nil
 }

@@ -14,11 +14,11 @@ import (
 )
 
 func main() {
-	groups := flag.Uint64("groups", 64, "the number of Raft groups; the same on all members, and for ever")
-	electionTimeout := flag.Duration("election-timeout", time.Second, "how long a follower waits for a heartbeat, at least")
+	groups := flag.Uint64("groups", 64, "number of Raft groups; must be the same on all members and cannot be changed")
+	electionTimeout := flag.Duration("election-timeout", time.Second, "minimum time without a heartbeat before a follower campaigns")
 	options := must(server.ParseOptions())
 	if *electionTimeout < 2*tick {
-		log.Fatalf("--election-timeout is %v: expected %v or more", *electionTimeout, 2*tick)
+		log.Fatalf("invalid --election-timeout %v: must be at least %v", *electionTimeout, 2*tick)
 	}
 	layout := must(newLayout(*groups, options.Sidecar.Member, options.Members))
 	must(0, layout.pin(options.Data))

@@ -24,7 +24,7 @@ type command struct {
 
 func (s *store) put(ctx context.Context, key, value string) (string, error) {
 	if !utf8.ValidString(key) || !utf8.ValidString(value) {
-		return "", errors.New("the key and the value must be UTF-8")
+		return "", errors.New("key and value must be valid UTF-8")
 	}
 	return "", s.propose(ctx, s.groupOf(key), command{Key: key, Value: value})
 }
@@ -79,9 +79,9 @@ func (s *store) propose(ctx context.Context, group uint64, c command) error {
 		case <-retry:
 		case <-ctx.Done():
 			if err != nil {
-				return fmt.Errorf("group %d has no leader, or is overloaded: %w", group, err)
+				return fmt.Errorf("proposal rejected by group %d: %w", group, err)
 			}
-			return fmt.Errorf("it may or may not be applied in group %d: %w", group, ctx.Err())
+			return fmt.Errorf("proposal outcome unknown in group %d: %w", group, ctx.Err())
 		}
 	}
 }

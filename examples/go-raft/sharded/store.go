@@ -48,7 +48,7 @@ type store struct {
 	wal  *wal.Log // Accessed only by run.
 	wake chan struct{}
 	// An unresponsive replica is sent only every nth heartbeat, which amounts to five per election timeout.
-	thinning int
+	heartbeatDivisor int
 
 	// Serializes leadership transfers. SIGTERM and the draining event may arrive together, and a second transfer would
 	// make two members campaign.
@@ -64,19 +64,19 @@ type store struct {
 }
 
 // quietLogger discards Raft's INFO output, which is about a dozen lines per group and election.
-type quiet struct{ raft.Logger }
+type quietLogger struct{ raft.Logger }
 
-func (quiet) Info(...any)          {}
-func (quiet) Infof(string, ...any) {}
+func (quietLogger) Info(...any)          {}
+func (quietLogger) Infof(string, ...any) {}
 
-func open(layout layout, folder string, electionTicks int) *store {
-	s := &store{layout: layout, wake: make(chan struct{}, 1), thinning: max(1, electionTicks/5),
+func open(layout layout, dir string, electionTicks int) *store {
+	s := &store{layout: layout, wake: make(chan struct{}, 1), heartbeatDivisor: max(1, electionTicks/5),
 		outstanding: map[uint64]int{}, waiting: map[uint64]chan struct{}{}}
 	storages := map[uint64]*raft.MemoryStorage{}
 	for group := uint64(1); group <= s.groups; group++ {
 		storages[group] = s.newStorage(group)
 	}
-	s.wal = must(wal.Open(folder, storages))
+	s.wal = must(wal.Open(dir, storages))
 	inflightBytes := max(maxInflightBytes/s.groups, minGroupInflightBytes)
 	for group := uint64(1); group <= s.groups; group++ {
 		r := &replica{group: group, storage: storages[group]}
@@ -85,7 +85,7 @@ func open(layout layout, folder string, electionTicks int) *store {
 			ElectionTick: electionTicks, HeartbeatTick: 1, CheckQuorum: true, PreVote: true,
 			MaxSizePerMsg: min(1<<20, inflightBytes), MaxInflightMsgs: 256, MaxInflightBytes: inflightBytes,
 			MaxCommittedSizePerReady: 1 << 20, MaxUncommittedEntriesSize: 16 << 20,
-			Logger: quiet{&raft.DefaultLogger{Logger: log.Default()}}}))
+			Logger: quietLogger{&raft.DefaultLogger{Logger: log.Default()}}}))
 		s.replicas = append(s.replicas, r)
 	}
 	return s
@@ -106,7 +106,7 @@ func (s *store) newStorage(group uint64) *raft.MemoryStorage {
 // with invokes call on a group's Raft node under the lock and schedules the replica for the next round.
 func (s *store) with(group uint64, call func(*raft.RawNode) error) error {
 	if group < 1 || group > s.groups {
-		return fmt.Errorf("there is no group %d: expected 1 to %d", group, s.groups)
+		return fmt.Errorf("unknown group %d (valid groups are 1 to %d)", group, s.groups)
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -132,7 +132,7 @@ func (s *store) Step(_ context.Context, envelope etcdraft.Envelope) error {
 	m, group := envelope.Message, envelope.Group
 	isFromMember := m.GetFrom() == s.replicaOn(envelope.Member, group) || m.GetType() == raftpb.MsgProp
 	if !isFromMember || m.GetTo() != s.replicaOn(s.local, group) {
-		return fmt.Errorf("member %x sends from replica %x to %x in group %d", envelope.Member, m.GetFrom(), m.GetTo(), group)
+		return fmt.Errorf("misaddressed message from member %x: replica %x to %x in group %d", envelope.Member, m.GetFrom(), m.GetTo(), group)
 	}
 	return s.with(group, func(node *raft.RawNode) error {
 		switch m.GetType() {
@@ -167,7 +167,7 @@ func (s *store) ReportSnapshot(_, group, replica uint64, received bool) {
 
 func (s *store) report(group uint64, call func(*raft.RawNode)) {
 	if err := s.with(group, func(node *raft.RawNode) error { call(node); return nil }); err != nil {
-		log.Print("ignoring a report of the sidecar: ", err)
+		log.Print("ignoring a sidecar report: ", err)
 	}
 }
 
@@ -271,7 +271,7 @@ func (s *store) isSurplus(m *raftpb.Message) bool {
 	}
 	earlier := s.outstanding[m.GetTo()]
 	s.outstanding[m.GetTo()]++
-	return earlier%s.thinning != 0
+	return earlier%s.heartbeatDivisor != 0
 }
 
 // finish applies the round's snapshots and committed entries.
@@ -304,7 +304,7 @@ func (s *store) apply(r *replica, entry *raftpb.Entry) {
 	if c.Key != "" {
 		r.keys[c.Key] = c.Value
 	}
-	if applied, isHere := s.waiting[c.ID]; isHere {
+	if applied, ok := s.waiting[c.ID]; ok {
 		delete(s.waiting, c.ID)
 		close(applied)
 	}

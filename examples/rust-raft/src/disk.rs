@@ -22,9 +22,9 @@ pub struct Disk {
 
 impl Disk {
     /// Loads the log file, truncating an incomplete last record left by a crash.
-    pub fn open(folder: &str) -> Result<Disk> {
-        fs::create_dir_all(folder)?;
-        let path = Path::new(folder).join("log");
+    pub fn open(dir: &str) -> Result<Disk> {
+        fs::create_dir_all(dir)?;
+        let path = Path::new(dir).join("log");
         let file = OpenOptions::new().create(true).append(true).open(&path)?;
         let (state, snapshot, entries) = (HardState::default(), Snapshot::default(), vec![Entry::default()]);
         let mut disk = Disk { path, file, state, snapshot, entries };
@@ -65,7 +65,7 @@ impl Disk {
 
     /// Rewrites the file with the snapshot, the last `kept` entries before it, and all later
     /// entries.
-    pub fn shorten(&mut self, snapshot: Snapshot, kept: u64) -> Result<()> {
+    pub fn compact(&mut self, snapshot: Snapshot, kept: u64) -> Result<()> {
         let (index, term) = (snapshot.get_metadata().index, snapshot.get_metadata().term);
         if self.term(index) != Ok(term) {
             // The snapshot is from the leader and supersedes the local log.
@@ -109,8 +109,8 @@ impl Storage for Disk {
     }
 
     fn term(&self, index: u64) -> raft::Result<u64> {
-        let place = index.checked_sub(self.entries[0].index).ok_or(Error::Store(StorageError::Compacted))?;
-        self.entries.get(place as usize).map(|entry| entry.term).ok_or(Error::Store(StorageError::Unavailable))
+        let offset = index.checked_sub(self.entries[0].index).ok_or(Error::Store(StorageError::Compacted))?;
+        self.entries.get(offset as usize).map(|entry| entry.term).ok_or(Error::Store(StorageError::Unavailable))
     }
 
     fn first_index(&self) -> raft::Result<u64> {

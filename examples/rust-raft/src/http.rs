@@ -21,7 +21,7 @@ pub fn serve(address: &str, events: Sender<Event>) -> Result<()> {
     let listener = runtime.block_on(TcpListener::bind(address))?;
     thread::spawn(move || {
         if let Err(reason) = runtime.block_on(accept(listener, events)) {
-            eprintln!("cannot accept connections any more: {reason}");
+            eprintln!("failed to accept a connection; the HTTP server has stopped: {reason}");
         }
     });
     Ok(())
@@ -37,14 +37,14 @@ async fn accept(listener: TcpListener, events: Sender<Event>) -> Result<()> {
 }
 
 async fn respond(request: Request<Incoming>, events: Sender<Event>) -> Result<Response<String>> {
-    let what = format!("{}{}", request.method(), request.uri());
+    let route = format!("{}{}", request.method(), request.uri());
     let Ok(body) = String::from_utf8(request.collect().await?.to_bytes().into()) else {
-        return Ok(Response::builder().status(400).body("the value is not UTF-8".into())?);
+        return Ok(Response::builder().status(400).body("request body is not valid UTF-8".into())?);
     };
     let (result, applied) = channel();
-    drop(events.send(Event::Request(what, body, result)));
+    drop(events.send(Event::Request(route, body, result)));
     let outcome = task::spawn_blocking(move || applied.recv_timeout(TIMEOUT)).await?;
-    let outcome = outcome.unwrap_or_else(|_| Err("it may be applied or not".into()));
+    let outcome = outcome.unwrap_or_else(|_| Err("proposal outcome unknown: timed out or the leader changed".into()));
     let (status, text) = outcome.map_or_else(|reason| (503, reason.to_string()), |text| (200, text));
     Ok(Response::builder().status(status).body(text)?)
 }

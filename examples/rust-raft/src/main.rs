@@ -27,13 +27,13 @@ fn main() {
 
 /// Runs the store. Accepts the same options as examples/go-raft, in the form `--name=value`.
 fn run(arguments: &[String]) -> Result<()> {
-    let options: HashMap<_, _> = arguments.iter().map(|each| each.split_once('=').unwrap_or((each, ""))).collect();
+    let options: HashMap<_, _> = arguments.iter().map(|entry| entry.split_once('=').unwrap_or((entry, ""))).collect();
     let option = |name, default| *options.get(name).unwrap_or(&default);
-    let (member, cluster) = (parse(option("--id", "1"))?, parse(option("--cluster", "1"))?);
+    let (member, cluster) = (parse_id(option("--id", "1"))?, parse_id(option("--cluster", "1"))?);
     let mut urls = BTreeMap::new();
-    for each in option("--members", "").split(',') {
-        let (id, url) = each.split_once('=').ok_or("--members has the form ID=URL,ID=URL…")?;
-        urls.insert(parse(id)?, url.to_string());
+    for entry in option("--members", "").split(',') {
+        let (id, url) = entry.split_once('=').ok_or("invalid --members: expected ID=URL,ID=URL,...")?;
+        urls.insert(parse_id(id)?, url.to_string());
     }
     let log = Logger::root(Stderr, o!());
     let (events, inbox) = channel();
@@ -50,8 +50,8 @@ fn run(arguments: &[String]) -> Result<()> {
     Store::open(member, urls, disk, !options.contains_key("--join"), client, &log)?.run(&inbox)
 }
 
-fn parse(hex: &str) -> Result<u64> {
-    Ok(u64::from_str_radix(hex, 16)?)
+fn parse_id(hex: &str) -> Result<u64> {
+    Ok(u64::from_str_radix(hex, 16).map_err(|_| format!("invalid ID {hex:?}: expected 1 to 16 hexadecimal digits"))?)
 }
 
 /// Writes Raft and client log records to stderr.

@@ -10,14 +10,14 @@ use serde_json::json;
 use slog::Logger;
 
 use crate::disk::Disk;
-use crate::{Result, parse};
+use crate::{Result, parse_id};
 
 /// By default, raft-rs sends heartbeats every 2 ticks and starts an election after 20 to 40.
 const TICK: Duration = Duration::from_millis(50);
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 /// Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period
 /// is 5 s.
-const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of entries between snapshots. A tenth of them are retained for lagging followers.
 const SNAPSHOT_EVERY: u64 = 1000;
 
@@ -52,7 +52,7 @@ impl Store {
         let mut state: State = (BTreeMap::new(), urls, Vec::new());
         if is_new && disk.last_index()? == 0 {
             // All members of a new cluster start from the same snapshot.
-            disk.shorten(snapshot(1, 1, &state, (state.1.keys().copied(), []).into())?, 0)?;
+            disk.compact(snapshot(1, 1, &state, (state.1.keys().copied(), []).into())?, 0)?;
         }
         let latest = disk.snapshot(0, 0)?;
         if !latest.is_empty() {
@@ -75,7 +75,7 @@ impl Store {
 
     pub fn run(mut self, events: &Receiver<Event>) -> Result<()> {
         let mut next = Instant::now() + TICK;
-        let (mut is_signalled, mut handing_over_until) = (false, None);
+        let (mut is_signaled, mut transfer_deadline) = (false, None);
         loop {
             let leader = self.node.raft.leader_id;
             let first = events.recv_timeout(next.saturating_duration_since(Instant::now())).ok();
@@ -83,18 +83,18 @@ impl Store {
             for event in first.into_iter().chain(events.try_iter()) {
                 match event {
                     Event::Arrived => self.client.deliver(&mut self.node)?,
-                    Event::Signal if is_signalled => return Ok(()),
+                    Event::Signal if is_signaled => return Ok(()),
                     Event::Signal | Event::Draining => {
-                        is_signalled |= matches!(event, Event::Signal);
+                        is_signaled |= matches!(event, Event::Signal);
                         // Both events may arrive together. A second transfer would make two members
                         // campaign.
-                        if handing_over_until.is_none() && self.hand_over() {
-                            handing_over_until = Some(Instant::now() + HAND_OVER_TIMEOUT);
+                        if transfer_deadline.is_none() && self.transfer_leadership() {
+                            transfer_deadline = Some(Instant::now() + TRANSFER_TIMEOUT);
                         }
                     }
-                    Event::Request(what, body, result) => {
+                    Event::Request(route, body, result) => {
                         let id = rand::random::<[u8; 8]>().to_vec();
-                        match self.ask(id.clone(), &what, body) {
+                        match self.handle_request(id.clone(), &route, body) {
                             Ok(None) => drop(self.waiting.insert(id, (Instant::now(), result))),
                             outcome => drop(result.send(outcome.map(Option::unwrap_or_default))),
                         }
@@ -115,8 +115,8 @@ impl Store {
                 self.waiting.clear();
             }
             let is_replaced = ![INVALID_ID, raft.id].contains(&raft.leader_id);
-            handing_over_until = handing_over_until.filter(|deadline| !is_replaced && Instant::now() < *deadline);
-            if is_signalled && handing_over_until.is_none() {
+            transfer_deadline = transfer_deadline.filter(|deadline| !is_replaced && Instant::now() < *deadline);
+            if is_signaled && transfer_deadline.is_none() {
                 return Ok(());
             }
         }
@@ -125,11 +125,11 @@ impl Store {
     /// Starts transferring leadership to the most up-to-date active follower, so that the cluster
     /// avoids an election timeout when this member stops. Returns false if this member is not the
     /// leader or has no active follower.
-    fn hand_over(&mut self) -> bool {
+    fn transfer_leadership(&mut self) -> bool {
         let raft = &self.node.raft;
         let followers =
-            raft.prs().iter().filter(|(id, each)| **id != raft.id && each.state == ProgressState::Replicate);
-        let best = followers.max_by_key(|(_, each)| each.matched).map(|(id, _)| *id);
+            raft.prs().iter().filter(|(id, progress)| **id != raft.id && progress.state == ProgressState::Replicate);
+        let best = followers.max_by_key(|(_, progress)| progress.matched).map(|(id, _)| *id);
         let Some(successor) = best.filter(|_| raft.state == StateRole::Leader) else { return false };
         self.node.transfer_leader(successor);
         true
@@ -139,7 +139,7 @@ impl Store {
         let mut ready = self.node.ready();
         self.client.send(ready.take_messages());
         if !ready.snapshot().is_empty() {
-            self.node.mut_store().shorten(ready.snapshot().clone(), 0)?;
+            self.node.mut_store().compact(ready.snapshot().clone(), 0)?;
             self.applied = ready.snapshot().get_metadata().index;
             self.state = serde_json::from_slice(&ready.snapshot().data)?;
             self.set_peers();
@@ -161,7 +161,7 @@ impl Store {
         if is_snapshot_due || self.applied >= self.node.store().first_index()? + SNAPSHOT_EVERY {
             let (term, members) = (self.node.store().term(self.applied)?, self.node.raft.prs().conf().to_conf_state());
             let snapshot = snapshot(self.applied, term, &self.state, members)?;
-            self.node.mut_store().shorten(snapshot, SNAPSHOT_EVERY / 10)?;
+            self.node.mut_store().compact(snapshot, SNAPSHOT_EVERY / 10)?;
         }
         Ok(())
     }
@@ -190,8 +190,8 @@ impl Store {
             let value = keys.get(&key).cloned().unwrap_or_default();
             result = if key.is_empty() { serde_json::to_string(keys)? } else { value };
         }
-        if let Some((_, waits)) = self.waiting.remove(&entry.context[..]) {
-            drop(waits.send(Ok(result)));
+        if let Some((_, sender)) = self.waiting.remove(&entry.context[..]) {
+            drop(sender.send(Ok(result)));
         }
         Ok(is_change)
     }
@@ -203,21 +203,21 @@ impl Store {
     }
 
     /// Handles a request. Returns `None` for a proposal, whose response is sent once it is applied.
-    fn ask(&mut self, id: Vec<u8>, what: &str, body: String) -> Result<Option<String>> {
-        match what.split('/').collect::<Vec<_>>()[..] {
+    fn handle_request(&mut self, id: Vec<u8>, route: &str, body: String) -> Result<Option<String>> {
+        match route.split('/').collect::<Vec<_>>()[..] {
             ["PUT", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, Some(body)))?)?,
             // Reads go through the log to be linearizable. An empty key returns all pairs as JSON.
             ["GET", "kv", key] => self.node.propose(id, serde_json::to_vec(&(key, None::<String>))?)?,
             ["PUT" | "DELETE", "members", member] => {
                 let mut change = ConfChange::default();
-                (change.node_id, change.context) = (parse(member)?, body.into());
+                (change.node_id, change.context) = (parse_id(member)?, body.into());
                 if change.context.is_empty() {
                     change.set_change_type(ConfChangeType::RemoveNode);
                 }
                 self.node.propose_conf_change(id, change)?;
             }
             ["PUT", "leader", member] => {
-                self.node.transfer_leader(parse(member)?);
+                self.node.transfer_leader(parse_id(member)?);
                 return Ok(Some(String::new()));
             }
             ["GET", "status"] => {
@@ -226,7 +226,7 @@ impl Store {
                     "applied": self.applied, "keys": keys.len(), "members": urls.len()});
                 return Ok(Some(status.to_string()));
             }
-            _ => return Err("there is no such path".into()),
+            _ => return Err("unknown path".into()),
         }
         Ok(None)
     }

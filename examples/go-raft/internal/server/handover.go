@@ -28,7 +28,7 @@ func Successor(status raft.Status) uint64 {
 func AwaitHandOver(isDone func() bool) {
 	for deadline := time.Now().Add(handOverTimeout); !isDone(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			log.Print("no other member has taken over within ", handOverTimeout)
+			log.Print("leadership transfer timed out after ", handOverTimeout)
 			return
 		}
 	}

@@ -30,12 +30,12 @@ func ParseOptions() (Options, error) {
 		log.Print(err)
 		os.Exit(3) // Status 3 signals that a restart will not help.
 	}}}
-	id := flag.String("id", "1", "this member's ID, hexadecimal, as its sidecar has it")
-	cluster := flag.String("cluster", "1", "the cluster's ID, hexadecimal")
-	members := flag.String("members", "", "the peer URLs of all sidecars: ID=URL,ID=URL…")
-	flag.StringVar(&o.Sidecar.URL, "node", "http://127.0.0.1:2381", "the sidecar's --listen-node")
-	flag.StringVar(&o.Data, "data", "data", "the folder of the log")
-	flag.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "where clients reach the keys")
+	id := flag.String("id", "1", "member ID in hexadecimal; must match the sidecar's")
+	cluster := flag.String("cluster", "1", "cluster ID in hexadecimal")
+	members := flag.String("members", "", "peer URLs of all sidecars: ID=URL,ID=URL,...")
+	flag.StringVar(&o.Sidecar.URL, "node", "http://127.0.0.1:2381", "the sidecar's --listen-node address")
+	flag.StringVar(&o.Data, "data", "data", "data directory")
+	flag.StringVar(&o.Listen, "listen", "127.0.0.1:8080", "address to listen on for client requests")
 	flag.Parse()
 	var err error
 	if o.Sidecar.Member, err = ParseID(*id); err != nil {
@@ -44,11 +44,11 @@ func ParseOptions() (Options, error) {
 	if o.Sidecar.Cluster, err = ParseID(*cluster); err != nil {
 		return o, fmt.Errorf("--cluster: %w", err)
 	}
-	for each := range strings.SplitSeq(*members, ",") {
-		hex, url, _ := strings.Cut(each, "=")
+	for entry := range strings.SplitSeq(*members, ",") {
+		hex, url, _ := strings.Cut(entry, "=")
 		member, err := ParseID(hex)
 		if err != nil || url == "" {
-			return o, fmt.Errorf("--members has %q: expected ID=URL with a hexadecimal ID", each)
+			return o, fmt.Errorf("invalid --members entry %q: expected ID=URL with a hexadecimal ID", entry)
 		}
 		o.Members[member] = []string{url}
 	}
@@ -59,7 +59,7 @@ func ParseOptions() (Options, error) {
 func ParseID(hex string) (uint64, error) {
 	id, err := strconv.ParseUint(hex, 16, 64)
 	if err != nil {
-		return 0, fmt.Errorf("the ID is %q: expected 1 to 16 hexadecimal digits", hex)
+		return 0, fmt.Errorf("invalid ID %q: expected 1 to 16 hexadecimal digits", hex)
 	}
 	return id, nil
 }
@@ -87,14 +87,14 @@ func Serve(address string, handlers map[string]Handler) error {
 	for pattern, handler := range handlers {
 		mux.Handle(pattern, handler)
 	}
-	signalled, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+	signaled, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	failed := make(chan error, 1)
 	go func() { failed <- http.ListenAndServe(address, mux) }()
 	select {
 	case err := <-failed:
 		return err
-	case <-signalled.Done():
+	case <-signaled.Done():
 		return nil
 	}
 }

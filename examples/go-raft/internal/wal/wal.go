@@ -37,11 +37,11 @@ type Log struct {
 }
 
 // Open replays the log file in dir into the groups' storage, truncating an incomplete last record left by a crash.
-func Open(folder string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+func Open(dir string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	l := &Log{groups: groups, path: filepath.Join(folder, "log")}
+	l := &Log{groups: groups, path: filepath.Join(dir, "log")}
 	rest, err := os.ReadFile(l.path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
@@ -53,22 +53,22 @@ func Open(folder string, groups map[uint64]*raft.MemoryStorage) (*Log, error) {
 		}
 		record := &raftpb.Message{}
 		if err = proto.Unmarshal(body[groupBytes:length], record); err == nil {
-			err = l.remember(binary.BigEndian.Uint64(body), record)
+			err = l.applyRecord(binary.BigEndian.Uint64(body), record)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s, at byte %d: %w", l.path, l.size, err)
+			return nil, fmt.Errorf("invalid record in %s at offset %d: %w", l.path, l.size, err)
 		}
 		rest = body[length:]
 		l.size += headerBytes + length
 	}
 	if len(rest) > 0 {
-		log.Printf("%s: cutting off %d bytes that are no whole record, at byte %d", l.path, len(rest), l.size)
+		log.Printf("%s: truncating an incomplete record of %d bytes at offset %d", l.path, len(rest), l.size)
 	}
 	if l.file, err = os.OpenFile(l.path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
 		return nil, err
 	}
 	// Sync, because the previous process may have been killed between a write and its fsync.
-	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncFolder(folder))
+	return l, errors.Join(l.file.Truncate(int64(l.size)), l.file.Sync(), syncDir(dir))
 }
 
 // Size returns the file size in bytes.
@@ -89,7 +89,7 @@ func (l *Log) Add(group uint64, ready raft.Ready) error {
 	}
 	l.mustSync = l.mustSync || ready.MustSync || hasSnapshot
 	record := newRecord(state, ready.Snapshot, ready.Entries)
-	return errors.Join(l.encode(group, record), l.remember(group, record))
+	return errors.Join(l.encode(group, record), l.applyRecord(group, record))
 }
 
 // Flush writes the buffered records of all groups with one write and at most one fsync.
@@ -109,7 +109,7 @@ func (l *Log) Flush() error {
 func (l *Log) Rewrite() error {
 	l.pending = nil
 	for group, storage := range l.groups {
-		record, err := whole(storage)
+		record, err := fullRecord(storage)
 		if err == nil {
 			err = l.encode(group, record)
 		}
@@ -129,10 +129,10 @@ func (l *Log) Rewrite() error {
 	if err := os.Rename(file.Name(), l.path); err != nil {
 		return err
 	}
-	return syncFolder(filepath.Dir(l.path))
+	return syncDir(filepath.Dir(l.path))
 }
 
-func whole(storage *raft.MemoryStorage) (*raftpb.Message, error) {
+func fullRecord(storage *raft.MemoryStorage) (*raftpb.Message, error) {
 	state, _, stateErr := storage.InitialState()
 	snapshot, snapshotErr := storage.Snapshot()
 	last, lastErr := storage.LastIndex()
@@ -151,7 +151,7 @@ func newRecord(state *raftpb.HardState, snapshot *raftpb.Snapshot, entries []*ra
 func (l *Log) encode(group uint64, record *raftpb.Message) error {
 	body, err := proto.MarshalOptions{}.MarshalAppend(binary.BigEndian.AppendUint64(nil, group), record)
 	if len(body) > math.MaxUint32 {
-		return fmt.Errorf("a record of group %d has %d bytes, above the limit of 4 GiB", group, len(body))
+		return fmt.Errorf("record for group %d is too large: %d bytes (limit 4 GiB)", group, len(body))
 	}
 	l.pending = binary.BigEndian.AppendUint32(l.pending, uint32(len(body)))
 	l.pending = binary.BigEndian.AppendUint32(l.pending, crc32.ChecksumIEEE(body))
@@ -159,10 +159,10 @@ func (l *Log) encode(group uint64, record *raftpb.Message) error {
 	return err
 }
 
-func (l *Log) remember(group uint64, record *raftpb.Message) error {
+func (l *Log) applyRecord(group uint64, record *raftpb.Message) error {
 	storage := l.groups[group]
 	if storage == nil {
-		return fmt.Errorf("there is a record of group %d, which this member does not have", group)
+		return fmt.Errorf("unknown group %d", group)
 	}
 	if !raft.IsEmptySnap(record.Snapshot) {
 		// The storage may have been initialized with the same snapshot that Rewrite wrote.
@@ -174,10 +174,10 @@ func (l *Log) remember(group uint64, record *raftpb.Message) error {
 		storage.SetHardState(&raftpb.HardState{Term: record.Term, Vote: record.Vote, Commit: record.Commit}))
 }
 
-func syncFolder(path string) error {
-	folder, err := os.Open(path)
+func syncDir(path string) error {
+	dir, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(folder.Sync(), folder.Close())
+	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -16,9 +16,9 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func open(t *testing.T, folder string) *Log {
+func open(t *testing.T, dir string) *Log {
 	t.Helper()
-	l, err := Open(folder, map[uint64]*raft.MemoryStorage{1: raft.NewMemoryStorage(), 2: raft.NewMemoryStorage()})
+	l, err := Open(dir, map[uint64]*raft.MemoryStorage{1: raft.NewMemoryStorage(), 2: raft.NewMemoryStorage()})
 	check(t, err)
 	t.Cleanup(func() { check(t, l.file.Close()) })
 	return l
@@ -34,42 +34,42 @@ func write(t *testing.T, l *Log, group, index uint64) {
 
 func expect(t *testing.T, l *Log, group, snapshot, last uint64) {
 	t.Helper()
-	got, err := whole(l.groups[group])
+	got, err := fullRecord(l.groups[group])
 	check(t, err)
 	if got.GetVote() != group || got.Snapshot.GetMetadata().GetIndex() != snapshot || uint64(len(got.Entries)) != last-snapshot {
-		t.Errorf("group %d has %v: expected its vote, a snapshot at %d and entries up to %d", group, got, snapshot, last)
+		t.Errorf("group %d: got %v, want its own vote, a snapshot at %d and entries up to %d", group, got, snapshot, last)
 	}
 }
 
-func TestShouldKeepWholeRecordsWhenTheEndIsTorn(t *testing.T) {
+func TestOpenTruncatesTornRecord(t *testing.T) {
 	for name, tear := range map[string]func(file []byte, last int) []byte{
 		"cut":     func(file []byte, _ int) []byte { return file[:len(file)-1] },
 		"changed": func(file []byte, _ int) []byte { return append(file[:len(file)-1], 0xff) },
 		"zeros":   func(file []byte, last int) []byte { return append(file[:last], make([]byte, 64)...) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			folder := t.TempDir()
-			l := open(t, folder)
+			dir := t.TempDir()
+			l := open(t, dir)
 			write(t, l, 1, 1)
 			write(t, l, 2, 1)
 			last := l.Size()
 			write(t, l, 1, 2)
-			file, err := os.ReadFile(filepath.Join(folder, "log"))
+			file, err := os.ReadFile(filepath.Join(dir, "log"))
 			check(t, err)
-			check(t, os.WriteFile(filepath.Join(folder, "log"), tear(file, last), 0o600))
+			check(t, os.WriteFile(filepath.Join(dir, "log"), tear(file, last), 0o600))
 
-			write(t, open(t, folder), 2, 2)
+			write(t, open(t, dir), 2, 2)
 
-			l = open(t, folder)
+			l = open(t, dir)
 			expect(t, l, 1, 0, 1)
 			expect(t, l, 2, 0, 2)
 		})
 	}
 }
 
-func TestShouldKeepAllGroupsWhenOneIsCompacted(t *testing.T) {
-	folder := t.TempDir()
-	l := open(t, folder)
+func TestRewritePreservesAllGroups(t *testing.T) {
+	dir := t.TempDir()
+	l := open(t, dir)
 	write(t, l, 2, 1)
 	for index := range uint64(10) {
 		write(t, l, 1, index+1)
@@ -81,10 +81,10 @@ func TestShouldKeepAllGroupsWhenOneIsCompacted(t *testing.T) {
 	check(t, l.Rewrite())
 	write(t, l, 2, 2)
 
-	l = open(t, folder)
+	l = open(t, dir)
 	expect(t, l, 1, 9, 10)
 	expect(t, l, 2, 0, 2)
 	if l.Size() >= before {
-		t.Errorf("the file has %d bytes, and had %d", l.Size(), before)
+		t.Errorf("file size after compaction is %d bytes, want less than %d", l.Size(), before)
 	}
 }

@@ -19,7 +19,7 @@ class EtcdRaft36IT {
 
     /** Each test gets new sidecars, because the last one's would still hold its messages. */
     @ParameterizedTest
-    @ValueSource(strings = {"TestRaftReplicatesWithoutGroups", "TestRaftRecoversWhatTheClientDropsOfAStalledGroup"})
+    @ValueSource(strings = {"TestRaftReplicatesWithoutGroups", "TestRaftRecoversDroppedMessagesAfterGroupStall"})
     void shouldPass(String test, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         URI api1 = URI.create("unix:" + directory.resolve("1.sock"));
         URI api2 = URI.create("unix:" + directory.resolve("2.sock"));
