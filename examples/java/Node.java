@@ -23,15 +23,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /**
- * The smallest node that talks to a rafthttp sidecar, with Java's own HTTP client. A Java node need not: it can be its own
- * transport, as docs/guides/library.md shows.
+ * A minimal node that talks to a rafthttp sidecar using the JDK's HTTP client. Java nodes can also embed the transport
+ * instead; see docs/guides/library.md.
  *
  * <pre>java -cp rafthttp-core.jar:protobuf-java.jar Node.java [SIDECAR-URL [BEATS]]</pre>
  *
- * Sends a heartbeat to every peer each half second and responds to those that come; where your Raft would be, it
- * prints. It waits for a sidecar that is away. With BEATS it ends when so many of its own have received a response;
- * when its member has been removed from the cluster, it ends with status 3. Messages are frames both ways, a u64
- * length, big-endian, and a raftpb.Message, in one request each that lasts as long as the program.
+ * The node sends a heartbeat to every peer twice per second, responds to incoming heartbeats, and prints each message
+ * instead of passing it to Raft. It retries while the sidecar is unavailable. If BEATS is given, it exits after that
+ * many heartbeat responses. It exits with status 3 if its member is removed from the cluster. Each direction uses one
+ * streaming request of frames: a big-endian 64-bit length followed by a raftpb.Message.
  */
 class Node {
     private static final long SEND_EVERY_MILLIS = 500;
@@ -77,7 +77,7 @@ class Node {
         return Message.newBuilder().setType(type).setFrom(from).setTo(to).setTerm(1);
     }
 
-    /** Where your Raft would be. */
+    /** Handles a received message. A real node would pass it to Raft. */
     private void step(Message message) throws InterruptedException {
         System.out.println("got " + message.getType() + " from " + Long.toHexString(message.getFrom()));
         if (message.getType() == MessageType.MsgHeartbeat) {
@@ -94,7 +94,7 @@ class Node {
             String started = values(data, "run").get(0);
             System.out.println("run " + started);
             if (!run.isEmpty() && !run.equals(started)) {
-                // Set your peers again (PUT /v1/peers), and tell Raft that the snapshots under way have failed.
+                // A real node would resend its peers (PUT /v1/peers) and report in-flight snapshots as failed.
                 System.out.println("the sidecar was started again");
             }
             run = started;
@@ -104,7 +104,7 @@ class Node {
         }
     }
 
-    /** Writes what there is to send into one request; returns when the sidecar ends that. */
+    /** Streams outgoing messages in one request until the sidecar closes it. */
     private void send() throws Exception {
         PipedInputStream body = new PipedInputStream(64 << 10);
         DataOutputStream frames = new DataOutputStream(new PipedOutputStream(body));
@@ -135,7 +135,7 @@ class Node {
         }
     }
 
-    /** Gives {@link #step} what comes, until the sidecar ends, or a newer reader takes over. */
+    /** Passes incoming messages to {@link #step} until the sidecar stops or a newer reader replaces this one. */
     private void read() throws Exception {
         try (DataInputStream in = new DataInputStream(get("/v1/messages"))) {
             while (true) {
@@ -146,7 +146,7 @@ class Node {
         }
     }
 
-    /** Hears what Raft wants to know besides messages, until the sidecar ends. */
+    /** Handles server-sent events until the sidecar closes the response. */
     private void listen() throws Exception {
         String name = "";
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(get("/v1/events"), StandardCharsets.UTF_8))) {
@@ -193,7 +193,7 @@ class Node {
         return new String(get(path).readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** A field's values in a response; a program of more than an example's size would use a library for JSON. */
+    /** Extracts all values of a string field. A real program would use a JSON library. */
     private static List<String> values(String json, String field) {
         return Pattern.compile("\"" + field + "\": *\"([^\"]*)\"")
                 .matcher(json)

@@ -1,4 +1,4 @@
-"""The HTTP API for the store's clients. It is the same as that of examples/go-raft."""
+"""The store's client-facing HTTP API, identical to the one in examples/go-raft."""
 
 import queue
 import threading
@@ -12,7 +12,7 @@ MAX_BODY_BYTES = 1 << 20
 
 
 class Request:
-    """A command for the node, which calls `succeed` or `fail` once."""
+    """A client command. The node completes it by calling `succeed` or `fail` exactly once."""
 
     def __init__(self, command: list[str]):
         self.id = uuid.uuid4().hex
@@ -35,7 +35,7 @@ def member_id(text: str) -> str:
 
 
 def _peer_url(text: str) -> str:
-    """The sidecar would reject the whole list of peers for one invalid URL."""
+    """Validates a peer URL, because one invalid URL would make the sidecar reject the whole peer set."""
     url = urllib.parse.urlsplit(text)
     if url.scheme not in ("http", "https") or not url.hostname or not url.port or url.path:
         raise ValueError(f"the peer URL is {text!r}: expected http://HOST:PORT")
@@ -86,7 +86,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def log_request(self, *_):
-        """No line per request."""
+        """Disables the access log."""
 
 
 class _Server(ThreadingHTTPServer):
@@ -94,7 +94,7 @@ class _Server(ThreadingHTTPServer):
 
 
 def start(address: str, inbox: queue.SimpleQueue):
-    """Serves clients in the background, and puts a Request into the node's inbox for each of their requests."""
+    """Starts a background HTTP server that puts a Request into `inbox` for each client request."""
     host, _, port = address.rpartition(":")
     server = _Server((host, int(port)), _Handler)
     server.inbox = inbox

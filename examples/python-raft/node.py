@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A replicated key-value store behind a rafthttp sidecar, with only the standard library of Python 3.11.
+"""A replicated key-value store behind a rafthttp sidecar, using only the Python 3.11 standard library.
 
-Read this file first: its loop connects Raft (raft.py, storage.py) with the sidecar (sidecar.py) and with the store's
-clients (api.py). docs/guides/your-raft-library.md starts three members.
+Start with this file: its loop connects Raft (raft.py, storage.py), the sidecar (sidecar.py) and the client API
+(api.py). See docs/guides/your-raft-library.md for how to run a cluster.
 """
 
 import argparse
@@ -27,27 +27,27 @@ log = logging.getLogger("node")
 
 TICK_SECONDS = 0.1
 SNAPSHOT_EVERY = 1000  # entries
-# Raft gives up a transfer after one election timeout. The sidecar waits longer, 5 s by default.
+# Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period is 5 s.
 HANDOVER_SECONDS = 2
 # A supervisor should not restart the node after this exit status.
 STOPPED = 3
 
 
 class Node:
-    """One member. Only the thread of `run` touches its state; other threads put their work into `inbox`."""
+    """A cluster member. Its state is confined to the `run` thread; other threads submit work through `inbox`."""
 
     def __init__(self, options):
-        self.inbox = queue.SimpleQueue()  # Client requests, and None when the sidecar client has something.
+        self.inbox = queue.SimpleQueue()  # Client requests, or None as a wakeup from the sidecar client.
         self.storage = Storage(options.data)
         self.raft = Raft(options.id, self.storage)
         self.sidecar = Sidecar(options.node, options.id, options.cluster, wake=lambda: self.inbox.put(None))
-        # What all members have alike. IDs are hexadecimal, as JSON's keys are strings.
+        # The replicated state. Member IDs are hexadecimal strings because JSON keys must be strings.
         self.state = {"keys": {}, "members": options.members, "removed": []}
-        self.waiting = {}  # The clients' requests that have been proposed, by ID.
+        self.waiting = {}  # Proposed client requests, by ID.
         self.exit_deadline = None
 
         if self.storage.last_index == 0 and not options.join:
-            # All first members begin with the same snapshot. One that joins later gets a snapshot from the leader.
+            # Initial members start from the same snapshot. Members that join later receive one from the leader.
             self.storage.term = 1
             self.storage.compact(Snapshot(index=1, term=1, data=json.dumps(self.state).encode()))
         self.set_peers()
@@ -92,11 +92,11 @@ class Node:
     # Shutdown
 
     def on_signal(self, *_):
-        """Runs between any two statements of the loop, so it only leaves a note."""
+        """Only sets the exit deadline, because a signal handler can interrupt the loop at any point."""
         self.exit_deadline = self.exit_deadline or time.monotonic() + HANDOVER_SECONDS
 
     def has_handed_over(self):
-        """After SIGTERM, a leader stays until another member leads. That spares the cluster an election timeout."""
+        """Returns whether the node may exit. A leader first transfers leadership to avoid an election timeout."""
         if self.exit_deadline is None:
             return False
         self.raft.transfer_leadership()
@@ -113,7 +113,7 @@ class Node:
                 self.raft.transfer_leadership(int(member, 16))
                 request.succeed("")
             case [operation, *_]:
-                # A read goes through the log too, so that it sees every write before it.
+                # Reads go through the log to be linearizable.
                 entry_type = "EntryConfChange" if operation in ("add", "remove") else "EntryNormal"
                 if self.raft.propose([Entry(json.dumps([request.id, *request.command]).encode(), entry_type)]):
                     self.waiting[request.id] = (request, self.storage.term)
@@ -121,7 +121,7 @@ class Node:
                     request.fail("there is no leader, or a change is in progress")
 
     def expire_requests(self):
-        """Raft does not say when a proposal is lost, as it may be with the leader that it went to."""
+        """Fails requests after a timeout or term change, because Raft does not report lost proposals."""
         for request, term in list(self.waiting.values()):
             if term != self.storage.term or time.monotonic() >= request.deadline:
                 del self.waiting[request.id]
@@ -138,7 +138,7 @@ class Node:
                 log.info("restored snapshot at index %d", snapshot.index)
         for entry in self.storage.entries(self.raft.applied + 1, self.storage.commit):
             self.raft.applied = entry.index
-            if entry.data:  # A new leader begins with an empty entry.
+            if entry.data:  # Skip the empty entry that each new leader appends.
                 request_id, *command = json.loads(entry.data)
                 result = self.apply(command)
                 if request_id in self.waiting:
@@ -184,7 +184,7 @@ def stop(reason):
 
 
 def crash(failure):
-    """A node that has lost one of its threads would look alive, and be of no use."""
+    """Exits on an uncaught exception in any thread, because the node would otherwise appear healthy but not work."""
     log.critical("a thread has failed", exc_info=failure.exc_value)
     os._exit(1)
 

@@ -1,7 +1,7 @@
-"""A small Raft with etcd's messages, in the place of the Raft library that you would use.
+"""A minimal Raft implementation that uses etcd's messages and stands in for a real Raft library.
 
-It has pre-votes, snapshots, leadership transfer, and changes of one member at a time. It knows nothing of the sidecar,
-and has no threads and no clock: the node calls `tick` and `step`, and sends what `flush` returns.
+It supports pre-vote, snapshots, leadership transfer, and single-member changes. It has no networking, threads or
+clock: the node calls `tick` and `step`, and sends the messages that `flush` returns.
 """
 
 import logging
@@ -17,22 +17,22 @@ ELECTION_TICKS = 10
 MAX_ENTRIES_PER_MESSAGE = 64
 MAX_BYTES_PER_MESSAGE = 1 << 20
 MAX_ENTRIES_IN_FLIGHT = 256
-# Per follower. More would overflow the sidecar's queue, and the dropped entries would be sent again.
+# The in-flight limit per follower. A higher limit would overflow the sidecar's queue and cause retransmissions.
 MAX_BYTES_IN_FLIGHT = 8 << 20
 NOBODY = 0
 
 
 @dataclass
 class Progress:
-    """What a leader knows of one follower."""
+    """The leader's view of one follower's replication state."""
 
     next: int  # The next entry to send.
-    match: int = 0  # The last entry that it is known to have.
-    probing: bool = True  # Until it accepts an append, it gets one at a time.
+    match: int = 0  # The last entry known to be replicated.
+    probing: bool = True  # Whether to send one append at a time until one is accepted.
     paused: bool = False
-    due: bool = False  # It needs an append, even an empty one.
-    snapshot: int = 0  # The index of the snapshot that is on its way to it.
-    active: bool = True  # It has responded in this election timeout.
+    due: bool = False  # Whether to send an append even if it is empty.
+    snapshot: int = 0  # The index of the in-flight snapshot, or 0.
+    active: bool = True  # Whether the follower responded within the current election timeout.
     in_flight: dict[int, int] = field(default_factory=dict)  # The size of each unacknowledged entry, by index.
 
     def probe(self, next_index: int, paused: bool = False):
@@ -45,11 +45,11 @@ class Raft:
         self.id = member
         self.storage = storage
         self.voters = set()
-        self.applied = 0  # The node advances this.
+        self.applied = 0  # Advanced by the node.
         self._outbox = []
         self._become("follower", storage.term)
 
-    # What the node calls
+    # Public API
 
     def tick(self):
         self._elapsed += 1
@@ -65,13 +65,13 @@ class Raft:
         if m.type == "MsgProp":
             self.propose(m.entries)
             return
-        # A pre-vote is about a term that has not begun.
+        # Pre-votes carry a future term and must not advance the current one.
         is_pre_vote = m.type == "MsgPreVote" or m.type == "MsgPreVoteResp" and not m.reject
         if m.term > self.storage.term and not is_pre_vote:
             self._become("follower", m.term)
         elif m.term < self.storage.term:
             if m.type in ("MsgApp", "MsgHeartbeat", "MsgPreVote"):
-                self._send("MsgAppResp", m.sender)  # Tells it the term.
+                self._send("MsgAppResp", m.sender)  # Inform the stale sender of the current term.
             return
 
         match m.type:
@@ -114,7 +114,7 @@ class Raft:
                                for peer in voters - {self.id}}
 
     def transfer_leadership(self, to: int | None = None):
-        """Asks for a member to take over; by default, if this one leads, the follower that can do so soonest."""
+        """Requests a leadership transfer to `to`. On the leader, it defaults to the most up-to-date follower."""
         if self.role != "leader":
             if to is not None and self.leader != NOBODY:
                 self._outbox.append(Message("MsgTransferLeader", self.leader, to, self.storage.term))
@@ -124,7 +124,7 @@ class Raft:
             to = max(responding, key=lambda peer: self._followers[peer].match, default=NOBODY)
         if to in self._followers and self._successor == NOBODY:
             self._successor, self._elapsed = to, 0
-            self._followers[to].due = True  # Its response shows when it has caught up.
+            self._followers[to].due = True  # The append response shows whether the follower has caught up.
 
     def report_unreachable(self, peer: int):
         progress = self._followers.get(peer)
@@ -134,11 +134,11 @@ class Raft:
     def report_snapshot(self, peer: int, succeeded: bool):
         progress = self._followers.get(peer)
         if progress and progress.snapshot:
-            # It goes on when the follower responds, so that a dead one does not get snapshot after snapshot.
+            # Pause until the follower responds, to avoid sending repeated snapshots to a dead follower.
             progress.probe((progress.snapshot if succeeded else progress.match) + 1, paused=True)
 
     def flush(self) -> list[Message]:
-        """Makes all changes durable, and only then returns the messages that depend on them."""
+        """Persists all changes, then returns the outgoing messages that depend on them."""
         if self.role == "leader":
             self._advance_commit()
             for peer, progress in self._followers.items():
@@ -158,10 +158,10 @@ class Raft:
         self.role, self.leader = role, leader
         self._elapsed, self._election_timeout = 0, random.randrange(ELECTION_TICKS, 2 * ELECTION_TICKS)
         self._votes, self._followers, self._successor = set(), {}, NOBODY
-        self._pending_change = self.storage.last_index  # Any entry so far may change the members.
+        self._pending_change = self.storage.last_index  # Any existing entry may be a membership change.
 
     def _campaign(self, role):
-        """A pre-candidate only asks whether it would win, so that a member that is cut off disturbs nobody."""
+        """Starts a vote or pre-vote. A pre-vote keeps the term, so a partitioned member cannot disrupt the cluster."""
         if self.id not in self.voters:
             return
         term, last = self.storage.term + 1, self.storage.last_index
@@ -184,7 +184,7 @@ class Raft:
         else:
             self._become("leader", self.storage.term, self.id)
             self.set_voters(self.voters)
-            self.propose([Entry()])  # A leader can commit only entries of its own term.
+            self.propose([Entry()])  # A leader can commit only entries from its own term.
 
     def _on_vote_request(self, m):
         last = self.storage.last_index
@@ -199,7 +199,7 @@ class Raft:
         self._send(m.type + "Resp", m.sender, term=m.term if grant else self.storage.term, reject=not grant)
 
     def _check_quorum(self):
-        """Once per election timeout, a leader gives up a transfer, and steps down if it is cut off."""
+        """Aborts any leadership transfer and steps down without an active quorum. Runs once per election timeout."""
         active = {peer for peer, progress in self._followers.items() if progress.active}
         for progress in self._followers.values():
             progress.active = False
@@ -210,7 +210,7 @@ class Raft:
     def _is_majority(self, members):
         return len(members & self.voters) > len(self.voters) // 2
 
-    # A follower
+    # Follower
 
     def _on_leader_message(self, m):
         storage = self.storage
@@ -237,7 +237,7 @@ class Raft:
             self._send("MsgAppResp", m.sender, index=m.index, reject=True, reject_hint=hint,
                        log_term=storage.term_at(hint))
 
-    # A leader
+    # Leader
 
     def _replicate(self, peer, progress):
         storage = self.storage
@@ -255,13 +255,13 @@ class Raft:
                        commit=storage.commit)
             progress.due, progress.paused = False, progress.probing
             if not progress.probing:
-                progress.next += len(entries)  # Optimistic, which is why Raft wants to hear of lost messages.
+                progress.next += len(entries)  # Optimistic; report_unreachable rolls this back.
                 progress.in_flight.update((entry.index, len(entry.data)) for entry in entries)
 
     def _on_follower_response(self, m, progress):
         progress.active = True
         if m.type == "MsgHeartbeatResp":
-            # Find out whether an append was lost without a report.
+            # Send an append to detect unreported message loss.
             if not progress.snapshot and (progress.probing or progress.match < self.storage.last_index):
                 progress.paused, progress.due = False, True
         elif m.reject:

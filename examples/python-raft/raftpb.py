@@ -13,11 +13,11 @@ class Entry:
 
 @dataclass
 class Snapshot:
-    """The state machine after the entry with this index and term."""
+    """The state machine as of the entry with this index and term."""
 
     index: int = 0
     term: int = 0
-    data: bytes | memoryview = b""  # Received data is a view of the frame, because it may be large.
+    data: bytes | memoryview = b""  # Received data is a view into the frame to avoid a large copy.
 
 
 @dataclass
@@ -45,7 +45,7 @@ _TYPE, _ENTRIES, _SNAPSHOT = 1, 7, 9
 
 
 def encode_frame(message: Message) -> list[bytes]:
-    """Returns the length and the message in parts, so that snapshot data is not copied."""
+    """Returns the length-prefixed message as a list of parts, so that snapshot data is not copied."""
     head = _field(_TYPE, _TYPE_NUMBERS[message.type])
     head += b"".join(_field(number, getattr(message, name)) for number, name in _NUMBERS.items())
     head += b"".join(_field(_ENTRIES, _field(1, _ENTRY_TYPES.index(e.type)) + _field(2, e.term) + _field(3, e.index)

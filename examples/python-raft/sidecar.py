@@ -23,19 +23,19 @@ import raftpb
 log = logging.getLogger("sidecar")
 
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.1, 1
-# PUT /v1/peers waits for the disk. Giving up early would only queue more requests behind it.
+# PUT /v1/peers blocks on a disk write, so a short timeout would only queue more requests behind it.
 REQUEST_TIMEOUT_SECONDS = 60
-# After a longer suspension, the proposals that are left in the sockets are too old to deliver.
+# If the process is suspended for longer, proposals in the socket buffers are too stale to deliver.
 MAX_SUSPENSION_SECONDS = 4
 WARN_INTERVAL_SECONDS = 5
-# The limit of each queue: twice Raft's in-flight limit.
+# The size limit per queue: twice Raft's in-flight limit.
 MAX_QUEUED_BYTES = 16 << 20
 # Added to the size of each message, so that a byte limit also bounds small messages.
 OVERHEAD_BYTES = 1024
 MAX_PENDING_SNAPSHOTS = 256
 MAX_FRAME_BYTES = 1 << 40
 WRITE_BYTES = 64 << 10
-# Heartbeats cannot overtake what is already in a socket's buffer.
+# Kept small because heartbeats cannot overtake data that is already in a socket buffer.
 SOCKET_BUFFER_BYTES = 128 << 10
 INVALID_PEERS_STATUSES = (400, 409, 413, 415)
 FRAMES = {"Content-Type": "application/octet-stream"}
@@ -58,7 +58,7 @@ class SnapshotResult:
 
 @dataclass
 class Draining:
-    """The sidecar is shutting down. A leader should transfer its leadership while it still can."""
+    """The sidecar is shutting down. A leader should transfer leadership now."""
 
 
 @dataclass
@@ -69,7 +69,7 @@ class Stop:
 
 
 class SidecarError(Exception):
-    """The sidecar rejected or ended a request."""
+    """The sidecar rejected or closed a request."""
 
     def __init__(self, text, status=None):
         super().__init__(text)
@@ -92,7 +92,7 @@ class _Peers:
 
 class Sidecar:
     def __init__(self, url: str, member: int, cluster: int, wake: Callable[[], None]):
-        """`wake` is called when `receive` has something to return. It must not block."""
+        """`wake` is called when messages or reports are available from `receive`. It must not block."""
         self.address = urllib.parse.urlsplit(url).netloc
         self.identity = (member, cluster)
         self.wake = wake
@@ -103,7 +103,7 @@ class Sidecar:
         self._warnings = {}
 
     def start(self):
-        """Connects as soon as the sidecar is available, and reconnects whenever it is lost."""
+        """Connects as soon as the sidecar is available, and reconnects whenever the connection is lost."""
         threading.Thread(target=self._run_sessions, daemon=True).start()
 
     def send(self, message: raftpb.Message):
@@ -113,7 +113,7 @@ class Sidecar:
                 self.report(SnapshotResult(message.to, False) if message.type == "MsgSnap" else Unreachable(message.to))
 
     def receive(self) -> Iterator[raftpb.Message | Unreachable | SnapshotResult | Draining | Stop]:
-        """Yields the waiting reports and messages. While the node does not call this, its peers get backpressure."""
+        """Yields the queued reports and messages. A full receive queue applies backpressure to the peers."""
         with self.changed:
             reports, self._reports, session = self._reports, [], self._session
             messages = session.received.drain() if session else []
@@ -123,10 +123,10 @@ class Sidecar:
         yield from (message for message in messages if session.is_live())
 
     def set_peers(self, urls: dict[int, str], removed: list[int]) -> Future:
-        """Sets the members' peer URLs and the IDs of removed members. The client retries until the sidecar has them.
+        """Sets the peer URLs and the removed member IDs. The client retries until the sidecar accepts them.
 
-        The future completes then, or when a later call replaces the set. If the set is invalid, the future fails and
-        the last accepted set applies.
+        The future completes when the set is accepted or superseded. If the set is invalid, the future fails and the
+        last accepted set remains in effect.
         """
         peers = _Peers(dict(urls), list(removed))
         with self.changed:
@@ -143,7 +143,7 @@ class Sidecar:
                 self.wake()
 
     def warn(self, text, *arguments):
-        """Logs each text at most once per interval."""
+        """Logs a warning, at most once per interval for each format string."""
         with self.changed:
             due, suppressed = self._warnings.get(text, (0, 0))
             is_due = time.monotonic() >= due
@@ -181,7 +181,7 @@ class Sidecar:
 
 
 class _Queue:
-    """A queue with a byte limit. When it is empty, it has room for an item of any size."""
+    """A byte-bounded queue. An empty queue accepts an item of any size."""
 
     def __init__(self):
         self.items, self.bytes = deque(), 0
@@ -203,7 +203,7 @@ class _Queue:
 
 
 class _Session:
-    """One attachment to the sidecar. When one of its requests ends, all end, and every queued message is discarded."""
+    """A set of streaming requests. If one terminates, all are closed and the queued messages are discarded."""
 
     def __init__(self, client):
         self.error = None
@@ -212,21 +212,21 @@ class _Session:
         self._client, self._changed = client, client.changed
         self._sockets = set()
         self._last_tick = time.monotonic()
-        self._known_peers = set()  # The members that the sidecar certainly has.
-        self._urgent, self._bulk = {}, {}  # The nonempty queue of each peer.
+        self._known_peers = set()  # The peers confirmed by the sidecar.
+        self._urgent, self._bulk = {}, {}  # Nonempty queues, by peer.
         self._recipients = set()
         self._unsent_snapshots = []
-        self._pending_snapshots = []  # Unsent or sent, and without a result.
+        self._pending_snapshots = []  # Queued or sent snapshots that are awaiting a result.
 
     def open(self):
-        """Returns the two responses that carry messages."""
+        """Opens the session and returns the message and snapshot response streams."""
         self._spawn(self._watch_clock)
         status = json.loads(self._call("GET", "/v1/status"))
         if (int(status["member"], 16), int(status["cluster"], 16)) != self._client.identity:
             self._stop(f"the sidecar at {self._client.address} belongs to member {status['member']}"
                        f" in cluster {status['cluster']}")
         self._known_peers = {int(peer["id"], 16) for peer in status["peers"]}
-        # Events come first, so that no report about this session's messages is missed.
+        # Subscribe to events first so that no report about this session's messages is missed.
         events = _parse_events(self._stream("/v1/events"))
         next(events)  # run
         self._spawn(self._read_events, events)
@@ -256,7 +256,7 @@ class _Session:
             self._changed.notify_all()
 
     def is_live(self):
-        """Ends the session after a suspension: a proposal that waited meanwhile could overwrite newer writes."""
+        """Returns whether the session is open. Closes it after a suspension, which can leave stale proposals."""
         if time.monotonic() - self._last_tick >= MAX_SUSPENSION_SECONDS:
             self.end(SidecarError(f"the process was suspended for {MAX_SUSPENSION_SECONDS} s or more"))
         return not self.error
@@ -276,12 +276,12 @@ class _Session:
             try:
                 task(*arguments)
             except FAILURES as error:
-                self.end(SidecarError(str(error)))  # Without the traceback, whose frames refer to messages.
+                self.end(SidecarError(str(error)))  # Drop the traceback, which would keep messages alive.
 
         threading.Thread(target=run, daemon=True).start()
 
     def _await(self, condition):
-        """Returns the first true result of the condition. The caller holds the lock."""
+        """Waits until `condition` returns a truthy value, and returns that value. The caller holds the lock."""
         result = self._changed.wait_for(lambda: self.error or condition())
         if self.error:
             raise SidecarError("the session has ended")
@@ -317,7 +317,7 @@ class _Session:
         return desired and peer in desired.urls and peer not in self._known_peers
 
     def _next_frames(self):
-        """Dequeues about one write: urgent messages first, and peers in turn."""
+        """Dequeues about WRITE_BYTES of frames, urgent messages first, round robin across peers."""
         frames = bytearray()
         for queues in self._urgent, self._bulk:
             while len(frames) < WRITE_BYTES and (ready := [peer for peer in queues if not self._is_held(peer)]):
@@ -343,7 +343,7 @@ class _Session:
         connection.request("POST", "/v1/messages", chunks(), FRAMES)
 
     def _write_snapshots(self):
-        """Posts each snapshot on a request of its own, so that heartbeats do not wait behind it."""
+        """Posts each snapshot in a separate request so that it does not delay heartbeats."""
         while True:
             with self._changed:
                 message = self._await(lambda: next((m for m in self._unsent_snapshots if not self._is_held(m.to)), None))
@@ -425,7 +425,7 @@ class _Session:
         while True:
             with self._changed:
                 peers = self._await(lambda: client.desired_peers is not acknowledged and client.desired_peers)
-                # From now on, the sidecar may have forgotten the members that this set omits.
+                # The request may remove the omitted members even if its response is lost.
                 self._known_peers &= peers.urls.keys()
             body = {"peers": {f"{peer:x}": {"urls": [url]} for peer, url in peers.urls.items()},
                     "removed": [f"{member:x}" for member in peers.removed]}
@@ -495,7 +495,7 @@ def _request(connection, method, path, body=None, headers={}):
 
 
 def _read(response, length):
-    # Zeroing a large bytearray would hold the interpreter lock, which looks like a suspension. A mapping is filled lazily.
+    # Use a lazily filled mapping: zeroing a large bytearray would hold the GIL long enough to look like a suspension.
     buffer = mmap.mmap(-1, length) if length > MAX_QUEUED_BYTES else bytearray(length)
     if length and response.readinto(buffer) < length:
         raise SidecarError("GET /v1/messages ended")
@@ -514,6 +514,6 @@ def _parse_events(response):
 
 
 def _remove(items, item):
-    """Removes an item by identity, because equal snapshots need a report each. Returns whether it was there."""
+    """Removes an item by identity, because equal snapshots are reported separately. Returns whether it was found."""
     position = next((i for i, each in enumerate(items) if each is item), None)
     return position is not None and items.pop(position) is item

@@ -1,4 +1,4 @@
-"""What Raft must not forget in a crash, in one SQLite database."""
+"""Raft's persistent state, stored in an SQLite database."""
 
 import math
 import sqlite3
@@ -8,9 +8,9 @@ from raftpb import Entry, Snapshot
 
 
 class Storage:
-    """The term, the vote, the commit index, the latest snapshot and the entries after it.
+    """Stores the term, vote, commit index, latest snapshot, and subsequent entries.
 
-    Changes become durable together, in `sync`.
+    Changes are committed atomically by `sync`.
     """
 
     def __init__(self, directory: Path):
@@ -36,14 +36,14 @@ class Storage:
         return self._db.execute("SELECT max(idx) FROM entries").fetchone()[0] or self.snapshot.index
 
     def term_at(self, index: int) -> int | None:
-        """None if the log does not have this entry, or no longer has it."""
+        """Returns the entry's term, or None if the entry is missing or compacted."""
         if index == self.snapshot.index:
             return self.snapshot.term
         row = self._db.execute("SELECT term FROM entries WHERE idx = ?", [index]).fetchone()
         return row[0] if row else None
 
     def entries(self, first: int, last: int, max_bytes: float = math.inf) -> list[Entry]:
-        """Stops after the entry that reaches `max_bytes`."""
+        """Returns the entries from `first` to `last` inclusive, stopping once `max_bytes` is reached."""
         rows = self._db.execute("SELECT * FROM entries WHERE idx BETWEEN ? AND ? ORDER BY idx", [first, last])
         entries = []
         while max_bytes > 0 and (row := rows.fetchone()):
@@ -53,14 +53,14 @@ class Storage:
         return entries
 
     def append(self, entry: Entry):
-        """Adds an entry. If the log has one of another term at that index, it is cut off there first."""
+        """Appends an entry, first truncating the log if it has a conflicting entry at that index."""
         if self.term_at(entry.index) != entry.term:
             self._db.execute("DELETE FROM entries WHERE idx >= ?", [entry.index])
             self._db.execute("INSERT INTO entries VALUES (?, ?, ?, ?)",
                              [entry.data, entry.type, entry.term, entry.index])
 
     def compact(self, snapshot: Snapshot):
-        """Replaces the entries up to a snapshot. Later ones stay only if they continue it."""
+        """Replaces the log prefix with a snapshot. Later entries are kept only if the log matches the snapshot."""
         last = snapshot.index if self.term_at(snapshot.index) == snapshot.term else self.last_index
         self._db.execute("DELETE FROM entries WHERE idx <= ?", [last])
         self._db.execute("UPDATE snapshot SET idx = ?, term = ?, data = ?",
@@ -69,7 +69,7 @@ class Storage:
         self.commit = max(self.commit, snapshot.index)
 
     def sync(self):
-        # A new commit index alone is not worth an fsync: the leader repeats it.
+        # A change to the commit index alone needs no fsync, because the leader resends it.
         if self._db.in_transaction or self._synced != (self.term, self.vote):
             self._db.execute("UPDATE state SET term = ?, vote = ?, committed = ?",
                              [self.term, str(self.vote), self.commit])

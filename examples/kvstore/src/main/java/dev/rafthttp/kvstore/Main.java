@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The command line: {@code kvstore demo} and {@code kvstore node}. */
+/** The command-line entry point for {@code kvstore demo} and {@code kvstore node}. */
 @Command(
         name = "kvstore",
         description = "A replicated key-value store on MicroRaft and rafthttp.",
@@ -39,7 +39,7 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] args) {
-        // Not logback.xml, which would also configure every program that has this jar on its class path.
+        // A file named logback.xml would also configure every program with this jar on its class path.
         System.getProperties().putIfAbsent("logback.configurationFile", "kvstore-logback.xml");
         StopSignal stop = new StopSignal();
         CompletableFuture<Integer> status = new CompletableFuture<>();
@@ -48,14 +48,14 @@ public final class Main {
         System.exit(status.join());
     }
 
-    /** Exits with the command's status. After a signal, the JVM alone would exit with 128 plus its number. */
+    /** Stops the command and exits with its status. By default, the JVM would exit with 128 plus the signal number. */
     private static void shutDown(StopSignal stop, CompletableFuture<Integer> status) {
         stop.raise();
         status.completeOnTimeout(ExitCode.SOFTWARE, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         Runtime.getRuntime().halt(status.join());
     }
 
-    /** Runs a command until it ends, and returns its exit status. */
+    /** Runs a command to completion and returns its exit status. */
     static int run(String[] args, Map<String, String> environment, PrintStream out, PrintStream err, StopSignal stop) {
         return new CommandLine(new Main())
                 .addSubcommand(new DemoCommand(out, stop))

@@ -1,4 +1,7 @@
-/** The demo: a replicated key-value store on MicroRaft, as a command in one process, and as a node beside a sidecar. */
+/**
+ * An example replicated key-value store built on MicroRaft. It runs as a single-process demo or as a node behind a
+ * sidecar.
+ */
 @NullMarked
 package dev.rafthttp.kvstore;
 

@@ -6,28 +6,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Stops a command. It ends every wait of the command. Raised by the user, or by a member that cannot continue.
- * Thread-safe.
+ * A one-shot signal that stops a command by aborting all of its waits. Raised on user request or when a member cannot
+ * continue. Thread-safe.
  */
 public final class StopSignal {
-    /** A wait ends at most this much too late. That is short compared with everything that the demo measures. */
+    /** The polling interval, which is negligible compared with the durations that the demo measures. */
     private static final long POLL_MILLIS = 5;
 
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    /** A wait has ended because of the signal. */
+    /** Thrown when a wait is aborted by the signal. */
     public static final class StoppedException extends Exception {
         private StoppedException() {
             super("stopped before the end");
         }
     }
 
-    /** Ends every wait, now and later. */
+    /** Aborts all current and future waits. */
     public void raise() {
         stopped.countDown();
     }
 
-    /** Waits until the signal is raised, or the thread is interrupted. */
+    /** Waits until the signal is raised or the thread is interrupted. */
     public void await() {
         try {
             stopped.await();
@@ -39,7 +39,7 @@ public final class StopSignal {
     /**
      * Waits until a condition holds.
      *
-     * @return whether it held within the limit
+     * @return false if the time limit elapsed first
      * @throws StoppedException if the signal is raised first
      */
     public boolean await(BooleanSupplier condition, Duration limit) throws StoppedException {
@@ -53,7 +53,7 @@ public final class StopSignal {
         return true;
     }
 
-    /** Waits until {@link System#nanoTime} has reached a value. */
+    /** Waits until {@link System#nanoTime} reaches the given value. */
     public void awaitTime(long nanoTime) throws StoppedException {
         while (System.nanoTime() - nanoTime < 0) {
             pause();

@@ -1,4 +1,4 @@
-/** What both commands use to wait, and to stop. */
+/** Shutdown and error handling shared by both commands. */
 @NullMarked
 package dev.rafthttp.kvstore.command;
 

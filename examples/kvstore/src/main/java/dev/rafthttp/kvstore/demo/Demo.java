@@ -20,11 +20,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 
 /**
- * One run: members start and elect a leader, writers write, the leader is killed and comes back, and at the end the
- * replicas are compared with each other and with what was acknowledged.
+ * Runs the demo: starts a cluster, applies a write load, kills and restarts the leader, and then checks that the
+ * replicas are equal and contain every acknowledged write.
  */
 final class Demo {
-    /** When to kill the leader: late enough that there are writes to lose. */
+    /** The fraction of the run after which the leader is killed. Late enough that writes could be lost. */
     private static final double KILL_AFTER = 0.3;
 
     private final DemoOptions options;
@@ -35,9 +35,8 @@ final class Demo {
 
     /**
      * @param out receives the progress and the summary
-     * @param stop ends the run early
-     * @param timeout how long to wait for a leader, for a snapshot and for equal replicas. If one of them takes
-     *     longer, the run has failed
+     * @param stop aborts the run
+     * @param timeout the maximum wait for an election, a snapshot, or replica convergence
      */
     Demo(DemoOptions options, PrintStream out, StopSignal stop, Duration timeout) {
         this.options = options;
@@ -49,8 +48,8 @@ final class Demo {
     /**
      * Runs the demo.
      *
-     * @return the exit status. 0 on success, or if the user stopped the run. 1 if replicas differ, if an
-     *     acknowledged write is lost, or if the store stood still
+     * @return the exit status: 0 on success or if the user stopped the run; 1 if the replicas differ, an acknowledged
+     *     write was lost, or the cluster stalled
      */
     int run() {
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -106,8 +105,8 @@ final class Demo {
     }
 
     /**
-     * Kills the leader. Brings it back when the others no longer have the log entries that it lacks, so that it needs a
-     * snapshot.
+     * Kills the leader and restarts it once the others have compacted their logs, which forces a snapshot transfer.
+     * Returns the time until the next acknowledged write.
      */
     private Duration failOver(KvCluster cluster, Progress progress) throws StoppedException, StandstillException {
         KvNode victim = leader(cluster);
@@ -120,7 +119,7 @@ final class Demo {
         Duration pause = Duration.ofNanos(stats.firstAfterFailover().join() - killed);
         progress.note("member " + leader(cluster).id() + " leads");
 
-        // After a snapshot, MicroRaft still keeps a tenth of the entries for followers that are a little behind.
+        // After a snapshot, MicroRaft retains a tenth of the entries for lagging followers.
         long forgotten = victim.appliedIndex() + KvNode.SNAPSHOT_EVERY / 5;
         await(
                 "no snapshot was taken",
@@ -155,7 +154,7 @@ final class Demo {
                 problems);
     }
 
-    /** Whether every member has applied as much as the leader. */
+    /** Returns whether every member has reached the leader's applied index. */
     private static boolean isLevel(KvCluster cluster) {
         Optional<KvNode> leader = cluster.leader();
         return leader.isPresent()
@@ -178,7 +177,7 @@ final class Demo {
         }
     }
 
-    /** The store has stood still. */
+    /** Thrown when the cluster makes no progress within the timeout. */
     private static final class StandstillException extends Exception {
         StandstillException(String message) {
             super(message);

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code kvstore demo}: runs a cluster in one process, and kills its leader. */
+/** The {@code kvstore demo} command, which runs a cluster in one process and kills its leader. */
 @Command(
         name = "demo",
         description = "Run a cluster in one process, kill its leader under load, and compare the replicas.",

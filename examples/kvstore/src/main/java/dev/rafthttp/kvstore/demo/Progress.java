@@ -11,14 +11,14 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Prints the progress of a run: one line per second, and one per event. Used by one thread. */
+/** Prints a progress line every second and a line for each event. Not thread-safe. */
 final class Progress {
     private final KvCluster cluster;
     private final WriteStats stats;
     private final PrintStream out;
     private final long startNanos;
     private @Nullable ScheduledFuture<?> ticking;
-    /** The number in the last line. Belongs to the timer's thread. */
+    /** The committed count at the last progress line. Accessed only by the timer thread. */
     private long told;
 
     Progress(KvCluster cluster, WriteStats stats, PrintStream out, long startNanos) {
@@ -40,7 +40,6 @@ final class Progress {
         }
     }
 
-    /** Prints an event. */
     void note(String event) {
         out.printf(Locale.ROOT, "%6.1f s  * %s%n", elapsedSeconds(), event);
         out.flush();

@@ -10,16 +10,16 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * The result of a run.
+ * The result of a demo run.
  *
- * @param acknowledged the number of writes that were committed and acknowledged
- * @param elapsed the time from the first write to the last acknowledgement
- * @param latencies the latencies of the acknowledged writes, in nanoseconds, including retries
- * @param retries the number of attempts that failed and were repeated
- * @param failoverPause the time from the end of the leader to the next acknowledged write
- * @param snapshotInstalls the number of snapshots that members received from each other
- * @param replicas the maps of all members at the end
- * @param problems differences between replicas, and lost writes; empty if there are none
+ * @param acknowledged the number of acknowledged writes
+ * @param elapsed the time from the first write to the last acknowledgment
+ * @param latencies the write latencies in nanoseconds, including retries
+ * @param retries the number of retried attempts
+ * @param failoverPause the time from killing the leader to the next acknowledged write
+ * @param snapshotInstalls the number of snapshots installed from other members
+ * @param replicas the final state of each member
+ * @param problems descriptions of replica differences and lost writes; empty on success
  */
 record Summary(
         long acknowledged,
@@ -31,15 +31,15 @@ record Summary(
         List<Replica> replicas,
         List<String> problems) {
 
-    /** A bug that affects everything needs no more examples. */
+    /** Limits the output when a bug affects every key. */
     private static final int PROBLEMS_PRINTED = 20;
 
-    /** 0, or 1 if replicas differ or an acknowledged write is lost. */
+    /** Returns 1 if the replicas differ or an acknowledged write was lost, and 0 otherwise. */
     int exitStatus() {
         return problems.isEmpty() ? 0 : 1;
     }
 
-    /** Prints the result for people. */
+    /** Prints a human-readable summary. */
     void print(PrintStream out) {
         Replica first = replicas.get(0);
         line(

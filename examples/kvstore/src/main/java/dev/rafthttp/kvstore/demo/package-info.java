@@ -1,4 +1,4 @@
-/** {@code kvstore demo}: a cluster in one process, whose leader is killed and comes back. */
+/** The {@code kvstore demo} command, which demonstrates leader failover in a single-process cluster. */
 @NullMarked
 package dev.rafthttp.kvstore.demo;
 

@@ -26,16 +26,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.LongStream;
 
 /**
- * All members of a store in one process, on free loopback ports. A member that is killed and started again keeps its
- * address and disk.
+ * A cluster whose members all run in this process on free loopback ports. A restarted member keeps its address and
+ * disk.
  *
- * <p>One thread starts, kills, counts and closes members. All other methods are thread-safe.
+ * <p>A single thread must start, kill, restart and close the members and call {@link #snapshotInstalls}. All other
+ * methods are thread-safe.
  */
 public final class KvCluster implements AutoCloseable {
-    /** Any ID except 0 would do, because there is no other cluster. */
+    /** An arbitrary nonzero ID. */
     private static final ClusterId CLUSTER = new ClusterId(0xdeb0);
 
-    // Below the ephemeral range, where an outgoing connection could take the port of a member that is down.
+    // Below the ephemeral range, so that no outgoing connection can occupy a stopped member's port.
     private static final int MIN_PORT = 8_200;
     private static final int MAX_PORT = 12_000;
 
@@ -49,8 +50,8 @@ public final class KvCluster implements AutoCloseable {
     private int installsOfTheKilled;
 
     /**
-     * @param size how many members. Their names are 1, 2, 3…
-     * @param seed the seed of the random election timeouts
+     * @param size the number of members, which are numbered from 1
+     * @param seed the random seed for election timeouts
      * @param serving whether each member also serves its keys over HTTP
      */
     public KvCluster(int size, long seed, boolean serving) {
@@ -91,12 +92,12 @@ public final class KvCluster implements AutoCloseable {
         return urls;
     }
 
-    /** The URLs at which the members' transports listen. */
+    /** Returns each member's peer URL. */
     public SortedMap<MemberId, URI> peerUrls() {
         return Collections.unmodifiableSortedMap(peerUrls);
     }
 
-    /** The URLs at which members serve their keys; empty if they do not. */
+    /** Returns each member's client URL, or an empty map if HTTP serving is disabled. */
     public SortedMap<MemberId, URI> kvUrls() {
         return Collections.unmodifiableSortedMap(kvUrls);
     }
@@ -106,17 +107,17 @@ public final class KvCluster implements AutoCloseable {
         group.members().forEach(this::startMember);
     }
 
-    /** The members that run, by ID. */
+    /** Returns the running members, ordered by ID. */
     public Collection<KvNode> running() {
         return running.values();
     }
 
-    /** The member that leads. If several members claim to lead, it is the one with the highest term. */
+    /** Returns the current leader. If several members claim leadership, returns the one with the highest term. */
     public Optional<KvNode> leader() {
         return running.values().stream().filter(KvNode::isLeader).max(Comparator.comparingInt(KvNode::term));
     }
 
-    /** Kills a running member, also while clients use it. Its disk stays. */
+    /** Kills a running member and keeps its disk. Safe to call while clients are using the member. */
     public void kill(MemberId id) {
         KvNode node = running.get(id);
         if (node == null) {
@@ -128,7 +129,7 @@ public final class KvCluster implements AutoCloseable {
         installsOfTheKilled += node.snapshotInstalls();
     }
 
-    /** Starts a killed member again, on its disk and at its address. */
+    /** Restarts a killed member with its previous disk and address. */
     public KvNode bringBack(MemberId id) {
         if (running.containsKey(id)) {
             throw new IllegalArgumentException("member " + id + " runs");
@@ -136,7 +137,7 @@ public final class KvCluster implements AutoCloseable {
         return startMember(id);
     }
 
-    /** How many snapshots members have received from each other. */
+    /** Returns the total number of snapshots installed from other members. */
     public int snapshotInstalls() {
         return installsOfTheKilled
                 + running.values().stream().mapToInt(KvNode::snapshotInstalls).sum();
@@ -155,7 +156,7 @@ public final class KvCluster implements AutoCloseable {
                 id,
                 disk(id),
                 callback -> link(id, callback),
-                // No member is removed here.
+                // This cluster never removes members.
                 removed -> {},
                 new Random(random.nextLong()));
         node.start();

@@ -29,12 +29,12 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles {@code PUT} and {@code GET /kv/{key}}, and {@code GET /kv/}, at one member.
+ * Handles {@code PUT /kv/{key}}, {@code GET /kv/{key}} and {@code GET /kv/} for one member.
  *
- * <p>{@code PUT} takes the body as the value. It responds with 204 when the write is committed, 307 with the leader's URL if
- * this member does not lead, and 503 if there is no leader or if nobody knows whether the write will be committed.
- * {@code GET} reads the member's own copy, which may be behind the leader's, and returns 200 or 404. Without a key, it
- * returns the whole copy as JSON.
+ * <p>{@code PUT} stores the request body as the value. It responds with 204 once the write is committed, 307 with the
+ * leader's URL if this member is not the leader, or 503 if there is no leader or the outcome is unknown. {@code GET}
+ * reads the local replica, which may be stale, and responds with 200 or 404. Without a key, it returns the whole
+ * replica as JSON.
  */
 final class KvHandler extends Handler.Abstract {
     private static final long COMMIT_TIMEOUT_SECONDS = 5;
@@ -42,7 +42,7 @@ final class KvHandler extends Handler.Abstract {
     private final KvNode node;
     private final Map<MemberId, URI> kvUrls;
 
-    /** @param kvUrls the URLs at which clients reach the keys of each member */
+    /** @param kvUrls the client URL of each member */
     KvHandler(KvNode node, Map<MemberId, URI> kvUrls) {
         this.node = node;
         this.kvUrls = kvUrls;
@@ -73,7 +73,7 @@ final class KvHandler extends Handler.Abstract {
         return true;
     }
 
-    /** Reads even an oversized body to its end, because many clients do not read the response before that. */
+    /** Reads the request body. Drains an oversized body, because many clients finish sending before they read. */
     private static void readValue(Request request, Response response, Callback callback, Consumer<ByteString> then) {
         ByteString.Output value = ByteString.newOutput();
         Content.Sink sink = (last, bytes, written) -> {

@@ -35,24 +35,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running member of the store: a Raft node with its disk, its map, and the link to its peers. Thread-safe.
+ * A member of the store: a Raft node with its disk, state machine and peer link. Thread-safe.
  *
- * <p>Every future is completed, at the latest when the member is closed. It is completed on the member's Raft thread,
- * and may have MicroRaft's exceptions.
+ * <p>Returned futures complete on the member's Raft thread, at the latest when the member is closed. They may fail with
+ * MicroRaft's exceptions.
  */
 public final class KvNode implements KvStore, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvNode.class);
 
     /**
-     * The number of commits from one snapshot to the next. Small enough that a member that was away for a second needs
-     * a snapshot. Large enough that the member can fetch the snapshot before the next one is taken, after which it
-     * would have to start again.
+     * The number of commits between snapshots. Small enough that a member needs a snapshot after one second of
+     * downtime, and large enough that the transfer completes before the next snapshot would restart it.
      */
     public static final int SNAPSHOT_EVERY = 5_000;
 
     /**
-     * MicroRaft counts in whole seconds and sends one heartbeat per second, so a shorter limit could not tolerate any
-     * delay.
+     * MicroRaft uses whole seconds and sends one heartbeat per second, so a shorter timeout would tolerate no delay.
      */
     public static final int LEADER_TIMEOUT_SECONDS = 2;
 
@@ -74,18 +72,17 @@ public final class KvNode implements KvStore, AutoCloseable {
     private volatile int snapshotInstalls;
     private volatile long snapshotIndex;
 
-    /** The last transfer of leadership. Guarded by this. */
+    /** The most recent leadership transfer. Guarded by {@code this}. */
     private CompletableFuture<Void> transfer = CompletableFuture.completedFuture(null);
 
     /**
-     * Creates a member, without starting it. It continues with the state on the disk.
+     * Creates an unstarted member, restoring any state from the disk.
      *
-     * @param group the members that replicate the store. If the disk has a group, that one is used instead
-     * @param disk stays open when the member is closed
-     * @param links creates the link to the peers, which is closed with the member
-     * @param removed called when the member has been removed from its cluster, on a thread of the link. Raft then stops
-     *     by itself
-     * @param random makes the election timeouts of the members differ
+     * @param group the initial members; ignored if the disk already contains a group
+     * @param disk the persistent storage, which is not closed with the member
+     * @param links creates the peer link, which is closed with the member
+     * @param removed called on a link thread if the member is removed from the cluster. Raft then stops automatically
+     * @param random the source of election timeout jitter
      * @throws UncheckedIOException if the disk cannot be read
      */
     public KvNode(
@@ -120,7 +117,7 @@ public final class KvNode implements KvStore, AutoCloseable {
         callback.attach(raft);
     }
 
-    /** Creates a member whose disk is in memory, in a group from which no member is removed. */
+    /** Creates a member with an in-memory disk and no removal handler. */
     public static KvNode inMemory(RaftGroup group, MemberId id, PeerLink.Factory links) {
         MemoryDisk disk = new MemoryDisk(new DefaultRaftModelFactory());
         return new KvNode(group, id, disk, links, removed -> {}, new Random());
@@ -137,7 +134,7 @@ public final class KvNode implements KvStore, AutoCloseable {
     /**
      * Starts the member.
      *
-     * @throws IllegalStateException if Raft cannot start. The member is then closed
+     * @throws IllegalStateException if Raft fails to start, in which case the member is closed
      */
     public void start() {
         try {
@@ -153,12 +150,12 @@ public final class KvNode implements KvStore, AutoCloseable {
         return endpoint.id();
     }
 
-    /** Whether this member leads, as far as it knows. */
+    /** Returns whether this member considers itself the leader. */
     public boolean isLeader() {
         return endpoint.equals(raft.getTerm().getLeaderEndpoint());
     }
 
-    /** The member that leads, as far as this member knows. */
+    /** Returns the leader known to this member, if any. */
     public Optional<MemberId> leader() {
         return raft.getTerm().getLeaderEndpoint() instanceof MemberEndpoint leader
                 ? Optional.of(leader.id())
@@ -166,10 +163,10 @@ public final class KvNode implements KvStore, AutoCloseable {
     }
 
     /**
-     * Hands the leadership to the reachable follower with the longest log, so that the others need not wait for an
-     * election timeout when this member goes away. Does nothing on a follower.
+     * Transfers leadership to the most up-to-date reachable follower, so that the cluster avoids an election timeout
+     * when this member stops. Does nothing on a follower.
      *
-     * @return completed within {@value #LEADER_TIMEOUT_SECONDS} s, also if the transfer fails
+     * @return a future that completes within {@value #LEADER_TIMEOUT_SECONDS} s, even if the transfer fails
      */
     public synchronized CompletableFuture<Void> transferLeadership() {
         if (transfer.isDone() && isLeader()) {
@@ -192,27 +189,27 @@ public final class KvNode implements KvStore, AutoCloseable {
                 });
     }
 
-    /** Whether the link to the peers works. */
+    /** Returns whether the peer link is connected. */
     boolean isConnected() {
         return link.isConnected();
     }
 
-    /** The term this member is in. */
+    /** Returns the current term. */
     public int term() {
         return raft.getTerm().getTerm();
     }
 
-    /** The log index of the last command that this member's map has applied. */
+    /** Returns the log index of the last applied command. */
     public long appliedIndex() {
         return map.appliedIndex();
     }
 
-    /** The log index of this member's newest snapshot, taken or installed; 0 before the first. */
+    /** Returns the log index of the latest snapshot taken or installed, or 0 if there is none. */
     public long snapshotIndex() {
         return snapshotIndex;
     }
 
-    /** Snapshots received from other members since this one started. */
+    /** Returns the number of snapshots installed from other members since startup. */
     public int snapshotInstalls() {
         return snapshotInstalls;
     }
@@ -225,20 +222,18 @@ public final class KvNode implements KvStore, AutoCloseable {
         return result(() -> raft.<ByteString>replicate(command)).thenApply(Optional::ofNullable);
     }
 
-    /** Reads this member's own map, which may be behind the leader's. */
+    /** Reads a key from the local replica, which may be stale. */
     Optional<ByteString> get(String key) {
         return map.get(key);
     }
 
-    /** Copies this member's map. */
+    /** Returns a copy of the local replica. */
     public Replica replica() {
         KvStateMachine.Contents contents = map.contents();
         return new Replica(id(), contents.appliedIndex(), contents.entries());
     }
 
-    /**
-     * Ends the member as if it had been killed: it sends and receives nothing more, and what was not flushed is lost.
-     */
+    /** Stops the member abruptly, as in a crash: messaging stops immediately and unflushed writes are lost. */
     @Override
     public void close() {
         link.close();

@@ -7,8 +7,7 @@ import dev.rafthttp.kvstore.kv.proto.MapChunk;
 import dev.rafthttp.microraft.OperationCodec;
 
 /**
- * Converts the store's operations and chunks: log entries hold a {@link Command}, and snapshots hold {@link MapChunk}s.
- * Thread-safe.
+ * Serializes the store's operations: a {@link Command} per log entry and {@link MapChunk}s in snapshots. Thread-safe.
  */
 public final class KvOperations implements OperationCodec {
     @Override

@@ -10,15 +10,15 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
-/** Serves one member's keys and state over HTTP on a port of its own, apart from the peers' traffic. */
+/** Serves a member's keys and status over HTTP, on a separate port from peer traffic. */
 public final class KvServer implements AutoCloseable {
-    /** The path of all keys. A key is appended to it. */
+    /** The URL path prefix for keys. */
     public static final String KEYS_PATH = "/kv/";
 
-    /** The largest value. It is much smaller than the largest message. */
+    /** The maximum value size, well below the message size limit. */
     static final int MAX_VALUE_BYTES = 1 << 20;
 
-    /** An acceptor, a selector, and a few threads for requests. A request that waits for Raft holds no thread. */
+    /** One acceptor, one selector, and a few request threads. Requests do not hold a thread while waiting for Raft. */
     private static final int THREADS = 6;
 
     private final Server server;
@@ -28,8 +28,8 @@ public final class KvServer implements AutoCloseable {
 
     /**
      * @param name the member's name
-     * @param url the URL at which to serve the member's keys
-     * @param kvUrls the URLs at which clients reach the keys of each member
+     * @param url the URL to listen on
+     * @param kvUrls the client URL of each member
      */
     public KvServer(KvNode node, String name, URI url, Map<MemberId, URI> kvUrls) {
         member = node.id();
@@ -46,7 +46,7 @@ public final class KvServer implements AutoCloseable {
     }
 
     /**
-     * Binds the port, without handling requests.
+     * Binds the port without handling requests yet.
      *
      * @throws FatalException if the port cannot be bound
      */
@@ -60,7 +60,7 @@ public final class KvServer implements AutoCloseable {
     }
 
     /**
-     * Begins to handle requests. Binds the port, unless that has been done.
+     * Starts handling requests, binding the port first if necessary.
      *
      * @throws FatalException if the port cannot be bound
      */
@@ -77,7 +77,7 @@ public final class KvServer implements AutoCloseable {
     public void close() {
         try {
             server.stop();
-            // Jetty does not close a connector that was bound and never started.
+            // Jetty does not close a connector that was bound but never started.
             connector.close();
         } catch (Exception failure) {
             throw new IllegalStateException("member " + member + " cannot stop serving its keys", failure);

@@ -14,26 +14,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated map. It is sorted, so that all replicas divide a snapshot into the same chunks. MicroRaft can then
- * fetch the chunks from several members at the same time.
+ * The replicated map. Keys are sorted so that all replicas split a snapshot into identical chunks, which lets MicroRaft
+ * fetch chunks from several members in parallel.
  *
- * <p>Only the member's Raft thread changes the map. Any thread may call {@link #get}, {@link #contents} and
- * {@link #appliedIndex}, also while Raft is busy: they wait for one command at most.
+ * <p>Only the Raft thread modifies the map. Any thread may call {@link #get}, {@link #contents} and {@link
+ * #appliedIndex}; they block for at most one command.
  */
 final class KvStateMachine implements StateMachine {
-    /** So small that a snapshot of the demo needs several chunks, each sent in a message of its own. */
+    /** Small enough that a demo snapshot spans several chunks, each sent in a separate message. */
     static final int CHUNK_BYTES = 32 * 1024;
 
     private final Object lock = new Object();
-    /** Guarded by {@code lock}. Only the Raft thread changes it, so that thread may read it without the lock. */
+    /** Guarded by {@code lock}. The Raft thread is the only writer, so it may read without the lock. */
     private final NavigableMap<String, ByteString> entries = new TreeMap<>();
-    /** Written under {@code lock}, with the entries. */
+    /** Written under {@code lock}, together with {@code entries}. */
     private volatile long appliedIndex;
 
-    /** A map at a log index. */
+    /** The map's contents at a given log index. */
     record Contents(long appliedIndex, NavigableMap<String, ByteString> entries) {}
 
-    /** The log index up to which commands have been applied. */
+    /** Returns the log index of the last applied command. */
     long appliedIndex() {
         return appliedIndex;
     }
@@ -44,14 +44,14 @@ final class KvStateMachine implements StateMachine {
         }
     }
 
-    /** A copy of the whole map. */
+    /** Returns a copy of the map. */
     Contents contents() {
         synchronized (lock) {
             return new Contents(appliedIndex, new TreeMap<>(entries));
         }
     }
 
-    /** Runs a {@link Command}. A put returns the value it replaced, or null. */
+    /** Applies a {@link Command}. For a put, returns the previous value, or null if there was none. */
     @Override
     public @Nullable Object runOperation(long commitIndex, Object operation) {
         if (operation instanceof Command command) {

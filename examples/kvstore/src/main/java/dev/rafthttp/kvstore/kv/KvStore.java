@@ -4,16 +4,16 @@ import com.google.protobuf.ByteString;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Takes writes. Thread-safe. */
+/** The store's write interface. Thread-safe. */
 @FunctionalInterface
 public interface KvStore {
 
     /**
-     * Replicates a write. Only the leader can do that.
+     * Replicates a write. Succeeds only on the leader.
      *
-     * @return completed with the replaced value when the write is committed. Completed exceptionally with a
-     *     {@link io.microraft.exception.RaftException}, a {@link java.util.concurrent.RejectedExecutionException} or an
-     *     {@link IllegalStateException} if another attempt, here or at another member, may succeed
+     * @return a future that completes with the previous value once the write is committed. It fails with a {@link
+     *     io.microraft.exception.RaftException}, {@link java.util.concurrent.RejectedExecutionException} or {@link
+     *     IllegalStateException} if a retry, possibly on another member, may succeed
      */
     CompletableFuture<Optional<ByteString>> put(String key, ByteString value);
 }

@@ -5,32 +5,32 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.raftpb.Message;
 
 /**
- * Connects a member to its peers. Received messages go to the {@link RaftCallback} with which the link was created.
+ * Connects a member to its peers. Received messages are delivered to the link's {@link RaftCallback}.
  *
- * <p>The member's owner starts the link once and then closes it once. All other methods are thread-safe.
+ * <p>The owner calls {@link #start} and {@link #close} once each. All other methods are thread-safe.
  */
 public interface PeerLink extends AutoCloseable {
 
-    /** Creates links. */
+    /** A factory for peer links. */
     @FunctionalInterface
     interface Factory {
-        /** Creates a link that is not started yet. The callback receives its messages. */
+        /** Creates an unstarted link that delivers received messages to the callback. */
         PeerLink create(RaftCallback callback);
     }
 
-    /** Begins to send and to receive. */
+    /** Starts sending and receiving. */
     void start();
 
-    /** Sends a message. Drops it if its peer cannot be reached now. Neither blocks nor throws. */
+    /** Sends a message, or drops it if the peer is unreachable. Never blocks or throws. */
     void send(Message message);
 
-    /** Whether this process can send and receive messages. */
+    /** Returns whether this process can send and receive messages. */
     boolean isConnected();
 
-    /** Whether a peer can be reached, as far as is known. */
+    /** Returns whether a peer is believed to be reachable. */
     boolean isReachable(MemberId peer);
 
-    /** Ends both directions, in bounded time. */
+    /** Stops sending and receiving. Returns in bounded time. */
     @Override
     void close();
 }

@@ -12,8 +12,8 @@ import java.util.TreeSet;
 /**
  * The members that replicate the store.
  *
- * @param id MicroRaft's name for the group, which is the cluster ID
- * @param members the members at the first start
+ * @param id the cluster ID, also used as MicroRaft's group ID
+ * @param members the initial members
  */
 public record RaftGroup(ClusterId id, SortedSet<MemberId> members) {
 
@@ -21,7 +21,7 @@ public record RaftGroup(ClusterId id, SortedSet<MemberId> members) {
         return new RaftGroup(id, new TreeSet<>(members));
     }
 
-    /** All members, as MicroRaft names them. */
+    /** Returns the members as MicroRaft endpoints. */
     List<RaftEndpoint> endpoints() {
         return members.stream().<RaftEndpoint>map(MemberEndpoint::new).toList();
     }

@@ -10,13 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread on which a member's Raft node and state machine run. It ends with the node, and drops tasks that are
- * scheduled for later. MicroRaft's own executor would wait up to ten seconds for them.
+ * A single-threaded executor for a member's Raft node and state machine. When the node terminates, delayed tasks are
+ * discarded; MicroRaft's default executor would wait up to ten seconds for them.
  */
 final class RaftLoop implements RaftNodeExecutor, RaftNodeLifecycleAware, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftLoop.class);
 
-    /** No task takes that long. If the loop needs longer, it is stuck. */
+    /** Far longer than any task, so exceeding it means that the thread is stuck. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
     private final MemberId member;
@@ -33,9 +33,7 @@ final class RaftLoop implements RaftNodeExecutor, RaftNodeLifecycleAware, AutoCl
         thread.setRemoveOnCancelPolicy(true);
     }
 
-    /**
-     * @throws java.util.concurrent.RejectedExecutionException if the node has ended. The next two methods throw it too
-     */
+    /** @throws java.util.concurrent.RejectedExecutionException if the node has terminated */
     @Override
     public void execute(Runnable task) {
         thread.execute(guarded(task));
@@ -51,13 +49,13 @@ final class RaftLoop implements RaftNodeExecutor, RaftNodeLifecycleAware, AutoCl
         thread.schedule(guarded(task), delay, unit);
     }
 
-    /** Takes no further tasks. Tasks that are due now still run, so that their futures complete. */
+    /** Rejects new tasks. Tasks that are already due still run, so that their futures complete. */
     @Override
     public void onRaftNodeTerminate() {
         thread.shutdown();
     }
 
-    /** Ends the thread, after the tasks that are due now. Not to be called on that thread. */
+    /** Runs the remaining due tasks and stops the thread. Must not be called from that thread. */
     @Override
     public void close() {
         thread.shutdown();

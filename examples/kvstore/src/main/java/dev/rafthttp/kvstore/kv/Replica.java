@@ -15,15 +15,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of one member's map.
+ * A point-in-time copy of one member's map.
  *
- * @param member the member
- * @param appliedIndex the log index of the last command that the map has applied
- * @param entries the map
+ * @param member the member ID
+ * @param appliedIndex the log index of the last applied command
+ * @param entries the key-value pairs
  */
 public record Replica(MemberId member, long appliedIndex, NavigableMap<String, ByteString> entries) {
 
-    /** SHA-256 of the entries in the order of keys. Each key and value is preceded by its length. */
+    /** Returns the SHA-256 digest of the length-prefixed keys and values, in key order. */
     public String digest() {
         MessageDigest sha256;
         try {
@@ -38,7 +38,7 @@ public record Replica(MemberId member, long appliedIndex, NavigableMap<String, B
         return HexFormat.of().formatHex(sha256.digest());
     }
 
-    /** The differences of every replica from the first; empty if all are equal. */
+    /** Describes how each replica differs from the first. Returns an empty list if all are equal. */
     public static List<String> differences(List<Replica> replicas) {
         List<String> differences = new ArrayList<>();
         Replica first = replicas.get(0);

@@ -12,9 +12,9 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Handles requests about the state of one member: {@code GET /status}; {@code GET /healthz}, which is 200 while the
- * process is alive; and {@code GET /readyz}, which is 200 if the member is connected to its peers and knows the leader,
- * and otherwise 503 with what is missing.
+ * Serves a member's status and health checks. {@code GET /status} returns the Raft state. {@code GET /healthz} returns
+ * 200 while the process is running. {@code GET /readyz} returns 200 if the member is connected and knows the leader,
+ * and otherwise 503 with the reason.
  */
 final class StateHandler extends Handler.Abstract {
     private static final String STATUS = "/status";
@@ -25,7 +25,6 @@ final class StateHandler extends Handler.Abstract {
     private final KvNode node;
     private final String name;
 
-    /** @param name the member's name */
     StateHandler(KvNode node, String name) {
         this.node = node;
         this.name = name;

@@ -4,11 +4,11 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.raftpb.Message;
 
-/** Connects a member to its peers through a transport in this process. */
+/** Connects a member to its peers through an in-process transport. */
 public final class TransportLink implements PeerLink {
     private final RaftTransport transport;
 
-    /** @param transport that has its peers and is not started yet; closed with this link */
+    /** @param transport an unstarted transport with its peers configured; closed with this link */
     public TransportLink(RaftTransport transport) {
         this.transport = transport;
     }
@@ -23,7 +23,7 @@ public final class TransportLink implements PeerLink {
         transport.send(message);
     }
 
-    /** Always true, because there is no other process between this one and its peers. */
+    /** Returns true, because an in-process transport has no sidecar connection to lose. */
     @Override
     public boolean isConnected() {
         return true;

@@ -1,4 +1,4 @@
-/** The key-value store: its members, their replicated map, the HTTP server for keys, and a cluster in one process. */
+/** The key-value store: members, the replicated map, the HTTP server, and a single-process cluster. */
 @NullMarked
 package dev.rafthttp.kvstore.kv;
 

@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
-/** All writers of a run. Belongs to the thread that starts and stops them. */
+/** A set of concurrent writers. Not thread-safe. */
 public final class WriteLoad {
     private final List<Writer> writers = new ArrayList<>();
 
-    /** @param leader the member that leads now, as far as is known */
+    /** @param leader supplies the current leader, if known */
     public WriteLoad(
             int count,
             Supplier<Optional<KvStore>> leader,
@@ -36,12 +36,12 @@ public final class WriteLoad {
         writers.forEach(Writer::stop);
     }
 
-    /** Whether every writer has ended, successfully or not. */
+    /** Returns whether every writer has finished, successfully or not. */
     public boolean isDone() {
         return writers.stream().allMatch(writer -> writer.done().isDone());
     }
 
-    /** The reasons why writers failed, or have not ended. */
+    /** Returns a description of each writer that failed or has not finished. */
     public List<String> failures() {
         List<String> failures = new ArrayList<>();
         for (Writer writer : writers) {
@@ -58,7 +58,7 @@ public final class WriteLoad {
         return failures;
     }
 
-    /** The acknowledged writes that are missing in a map. To be called only after {@link #isDone} is true. */
+    /** Returns the acknowledged writes that are missing from the map. Requires {@link #isDone} to be true. */
     public List<String> missingFrom(Map<String, ByteString> entries) {
         return writers.stream()
                 .flatMap(writer -> writer.missingFrom(entries).stream())

@@ -10,13 +10,13 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/** The counts of the writers. Thread-safe. */
+/** Statistics shared by all writers. Thread-safe. */
 public final class WriteStats {
-    /** 1 ns to 10 minutes at 3 digits; longer waits count as 10 minutes. */
+    /** The histogram's upper bound. Longer latencies are clamped to it. */
     private static final long HIGHEST_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private static final int DIGITS = 3;
-    /** A bug that affects every write needs no more examples. */
+    /** Limits the output when a bug affects every write. */
     private static final int VIOLATIONS_KEPT = 5;
 
     private final LongAdder acknowledged = new LongAdder();
@@ -27,7 +27,7 @@ public final class WriteStats {
     private final CompletableFuture<Long> firstAfterFailover = new CompletableFuture<>();
     private volatile boolean leaderKilled;
 
-    /** Counts a write that was acknowledged at {@code now}, and how long it took from its first attempt. */
+    /** Records an acknowledged write and its latency since the first attempt. */
     void acknowledged(long startNanos, long now) {
         acknowledged.increment();
         latencies.recordValue(Math.min(now - startNanos, HIGHEST_NANOS));
@@ -36,7 +36,7 @@ public final class WriteStats {
         }
     }
 
-    /** Counts an attempt that failed and will be repeated. */
+    /** Records a failed attempt that will be retried. */
     void retried() {
         retries.increment();
     }
@@ -49,12 +49,12 @@ public final class WriteStats {
         }
     }
 
-    /** The leader has been killed. The next acknowledgement comes from a new leader. */
+    /** Records that the leader was killed, so the next acknowledgment is from a new leader. */
     public void leaderKilled() {
         leaderKilled = true;
     }
 
-    /** Completed with the time at which the first write after {@link #leaderKilled} was acknowledged. */
+    /** Returns a future for the time of the first acknowledgment after {@link #leaderKilled}. */
     public CompletableFuture<Long> firstAfterFailover() {
         return firstAfterFailover;
     }
@@ -67,7 +67,7 @@ public final class WriteStats {
         return retries.sum();
     }
 
-    /** What {@link #violated} recorded: the first few, and the number of the others. */
+    /** Returns the first few violations, followed by a count of the rest. */
     public List<String> violations() {
         List<String> told = new ArrayList<>(violations);
         long untold = violationCount.sum() - told.size();
@@ -77,7 +77,7 @@ public final class WriteStats {
         return told;
     }
 
-    /** The latencies of all writes so far, in nanoseconds. To be called once, at the end. */
+    /** Returns the write latencies in nanoseconds. Call only once, at the end of the run. */
     public Histogram latencies() {
         return latencies.getIntervalHistogram();
     }

@@ -19,19 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client. It makes one write at a time, and repeats the write at the leader until it is acknowledged. Repeating is
- * safe because a put is idempotent, all values are different, and no other writer uses the same keys.
+ * A client that issues one write at a time and retries it on the leader until it is acknowledged. Retries are safe
+ * because puts are idempotent, values are unique, and writers do not share keys.
  *
- * <p>The writer checks the store. The value that a put replaced must be the last acknowledged value of that key, or the
- * put's own value if an earlier attempt succeeded and its response was lost. At the end, every key must have its last
- * acknowledged value.
+ * <p>The writer also verifies the store. Each put must replace the key's last acknowledged value, or its own value if
+ * an earlier attempt succeeded without a response. At the end, every key must hold its last acknowledged value.
  *
- * <p>One thread at a time uses the writer's state: the one that completes the last write. {@link #stop} is thread-safe.
+ * <p>The state is confined to the thread that completed the previous write. {@link #stop} is thread-safe.
  */
 final class Writer {
     private static final Logger LOG = LoggerFactory.getLogger(Writer.class);
 
-    /** The number of keys of one writer. Few, so that the map stays small in a long run. */
+    /** The number of keys per writer. Kept low to bound the map size in long runs. */
     static final int KEYS = 64;
 
     private static final int VALUE_BYTES = 64;
@@ -51,14 +50,14 @@ final class Writer {
     private long sequence;
     private volatile boolean stopping;
 
-    /** A write from its first attempt to its acknowledgement. */
+    /** A pending write, tracked across retries. */
     private record Write(String key, ByteString value, long startNanos, boolean repeated) {
         Write again() {
             return new Write(key, value, startNanos, true);
         }
     }
 
-    /** @param leader the member that leads now, as far as is known */
+    /** @param leader supplies the current leader, if known */
     Writer(
             int number,
             Supplier<Optional<KvStore>> leader,
@@ -75,24 +74,24 @@ final class Writer {
         }
     }
 
-    /** Begins to write. */
     void start() {
         next();
     }
 
-    /** Makes no further writes. The current one may still succeed. */
+    /** Stops issuing writes. The pending write may still succeed. */
     void stop() {
         stopping = true;
     }
 
     /**
-     * Completed after {@link #stop}, when the last write is acknowledged. Completed exceptionally if the writer fails.
+     * Returns a future that completes after {@link #stop} once the last write is acknowledged, or exceptionally if the
+     * writer fails.
      */
     CompletableFuture<Void> done() {
         return done;
     }
 
-    /** The acknowledged writes that are missing in a map. To be called only after {@link #done}. */
+    /** Returns the acknowledged writes that are missing from the map. Requires {@link #done} to be complete. */
     List<String> missingFrom(Map<String, ByteString> entries) {
         List<String> missing = new ArrayList<>();
         for (String key : keys) {
@@ -178,8 +177,8 @@ final class Writer {
     }
 
     /**
-     * Whether another attempt may succeed: the member does not lead, its log is full, the outcome is unknown, or the
-     * member is closing.
+     * Returns whether a retry may succeed: the member is not the leader, its log is full, the outcome is unknown, or
+     * the member is closing.
      */
     private static boolean isTransient(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;

@@ -1,4 +1,4 @@
-/** Clients that write, and check that the store keeps what it acknowledged. */
+/** A write load generator that verifies that no acknowledged write is lost. */
 @NullMarked
 package dev.rafthttp.kvstore.load;
 

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code kvstore node}: runs one member in a process of its own. */
+/** The {@code kvstore node} command, which runs a single member. */
 @Command(
         name = "node",
         description = "Run one member, which reaches its peers through a sidecar.",
@@ -127,7 +127,7 @@ public final class NodeCommand implements Callable<Integer> {
                 kvUrlsById);
     }
 
-    /** Derives the IDs as etcd and the sidecar do. A name may have several URLs. */
+    /** Derives member IDs in the same way as etcd and the sidecar. A name may have several URLs. */
     private Map<String, MemberId> memberIds() {
         Map<String, List<URI>> urls = new LinkedHashMap<>();
         Map<String, MemberId> ids = new LinkedHashMap<>();

@@ -8,17 +8,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The checked options of {@code kvstore node}.
+ * The validated options of {@code kvstore node}.
  *
  * @param name the member's name
  * @param member the member's ID
  * @param group all members
- * @param sidecar the URL of the member's sidecar, {@code http(s)://HOST:PORT} or {@code unix:/PATH}
- * @param tokenFile the file with the token that the sidecar requires; empty if it needs none
- * @param trustedCaFile the CA that must have issued the sidecar's certificate; empty for the CAs that the JVM trusts
- * @param dataDir the directory of the member's disk
- * @param listenKv the URL at which to serve the member's keys
- * @param kvUrls the URLs at which clients reach the keys of each member
+ * @param sidecar the sidecar URL, {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+ * @param tokenFile the sidecar's token file, if it requires a token
+ * @param trustedCaFile the CA file for verifying the sidecar's certificate; empty to use the JVM's trust store
+ * @param dataDir the data directory
+ * @param listenKv the URL to listen on for client requests
+ * @param kvUrls the client URL of each member
  */
 record NodeOptions(
         String name,

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member in a process of its own, with its disk, its sidecar, and its keys over HTTP.
+ * Runs a single member with its disk, sidecar client and HTTP server.
  *
- * <p>Started and closed once, by one thread.
+ * <p>One thread must start and close it, once each.
  */
 final class NodeProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeProcess.class);
@@ -38,10 +38,10 @@ final class NodeProcess implements AutoCloseable {
     private final KvServer server;
 
     /**
-     * Opens and locks the disk. Does not start anything.
+     * Opens and locks the disk without starting the member.
      *
      * @param stop raised when the member cannot continue
-     * @throws FatalException if another process uses the directory, or if the disk cannot be used
+     * @throws FatalException if the data directory is in use or cannot be opened
      */
     NodeProcess(NodeOptions options, StopSignal stop) {
         this.options = options;
@@ -63,10 +63,10 @@ final class NodeProcess implements AutoCloseable {
     }
 
     /**
-     * Starts the member. Its sidecar may start later. The port for the keys is bound first. If another process has it,
-     * that is mostly the same member, and this process must not take the sidecar away from it.
+     * Starts the member. The sidecar need not be running yet. The client port is bound first: if it is in use, another
+     * instance of this member is probably running and must not be evicted from the sidecar.
      *
-     * @throws FatalException if the keys cannot be served
+     * @throws FatalException if the client port cannot be bound
      */
     void start() {
         server.bind();
@@ -83,7 +83,7 @@ final class NodeProcess implements AutoCloseable {
                 KvServer.KEYS_PATH);
     }
 
-    /** Why the member cannot continue; empty if it can. */
+    /** Returns the fatal error that stopped the member, if any. */
     Optional<FatalException> failure() {
         return Optional.ofNullable(failure.get());
     }

@@ -1,4 +1,4 @@
-/** {@code kvstore node}: one member in a process of its own, behind its sidecar. */
+/** The {@code kvstore node} command, which runs a single member behind a sidecar. */
 @NullMarked
 package dev.rafthttp.kvstore.node;
 

@@ -18,16 +18,13 @@ import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
 import java.io.IOException;
 
-/**
- * Converts MicroRaft's persistent state into bytes and back. It uses the messages of store.proto, and raftpb's Entry.
- * Immutable.
- */
+/** Serializes MicroRaft's persistent state using the messages in store.proto and raftpb's Entry. Immutable. */
 final class DiskFormat {
     private final RaftModelFactory models;
     private final OperationCodec operations;
     private final RaftpbMapping mapping;
 
-    /** @param operations converts the content of entries and chunks */
+    /** @param operations serializes the payloads of log entries and snapshot chunks */
     DiskFormat(ClusterId cluster, RaftModelFactory models, OperationCodec operations) {
         this.models = models;
         this.operations = operations;

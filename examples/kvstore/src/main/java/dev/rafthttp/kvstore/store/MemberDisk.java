@@ -10,16 +10,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The disk of a member. When the member is killed, the disk keeps everything that was flushed, and nothing else.
+ * A member's persistent storage. Only flushed writes survive a crash.
  *
- * <p>Belongs to the Raft thread of the node that runs on it. The next node may use it after that thread has ended.
+ * <p>Confined to the node's Raft thread. Another node may use the disk after that thread has terminated.
  */
 public interface MemberDisk extends RaftStore {
 
-    /** The state that was flushed, for a node that starts on this disk; empty if the disk is new. */
+    /** Returns the flushed state for a starting node, or empty if the disk is new. */
     Optional<RestoredRaftState> restore() throws IOException;
 
-    /** Puts a snapshot together from all of its chunks, in their order. */
+    /** Assembles a snapshot from its complete, ordered list of chunks. */
     static SnapshotEntry snapshot(RaftModelFactory models, List<SnapshotChunk> chunks) {
         SnapshotChunk first = chunks.get(0);
         return models.createSnapshotEntryBuilder()

@@ -19,10 +19,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A disk that is an SQLite database in a directory of its own. Everything between two flushes is one transaction.
+ * A disk backed by an SQLite database in a dedicated directory. The writes between two flushes form one transaction.
  *
- * <p>After one write has failed, all later writes fail too. The disk lacks the data of the failed write, so the member
- * must stop.
+ * <p>After a write fails, all later writes fail too, and the member must stop because its data is incomplete.
  */
 public final class SqliteDisk implements MemberDisk, AutoCloseable {
     private final SqliteFile file;
@@ -39,12 +38,12 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
     }
 
     /**
-     * Opens a member's disk, or creates a new one.
+     * Opens or creates a member's disk.
      *
-     * @param directory created if it does not exist
-     * @param operations converts the content of log entries and snapshots
-     * @param failed called when the disk fails for the first time, on the thread that writes
-     * @throws FatalException if the directory cannot be written, is in use, or belongs to another member
+     * @param directory the data directory, created if it does not exist
+     * @param operations serializes the payloads of log entries and snapshot chunks
+     * @param failed called on the writing thread after the first write failure
+     * @throws FatalException if the directory is not writable, is in use, or belongs to another member
      */
     public static SqliteDisk open(
             Path directory,
@@ -141,13 +140,12 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
         write(file::commit);
     }
 
-    /** Closes the disk. What was not flushed is lost, as if the process had been killed. */
+    /** Closes the disk. Unflushed writes are lost, as in a crash. */
     @Override
     public void close() {
         file.close();
     }
 
-    /** One write. */
     @FunctionalInterface
     private interface Write {
         void run() throws SQLException;

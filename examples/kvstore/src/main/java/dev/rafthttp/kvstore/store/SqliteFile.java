@@ -21,13 +21,13 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 
 /**
- * The SQLite database of a member's disk. It has three tables: a few named states, log entries by index, and snapshot
- * chunks by snapshot and number. Nothing is on the disk before {@link #commit}.
+ * The SQLite database behind {@link SqliteDisk}. Its three tables store named state values, log entries by index, and
+ * snapshot chunks by snapshot and chunk index. Writes are durable only after {@link #commit}.
  *
- * <p>The file is locked as long as it is open, so that two processes can never be the same member. Not thread-safe.
+ * <p>The file is locked while open, so that two processes cannot run as the same member. Not thread-safe.
  */
 final class SqliteFile implements AutoCloseable {
-    /** The names of states: the member itself, the members at its first start, and its term and vote. */
+    /** State table keys for the local endpoint, the initial members, and the term and vote. */
     static final String ENDPOINT = "endpoint";
 
     static final String MEMBERS = "members";
@@ -38,7 +38,7 @@ final class SqliteFile implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SqliteFile.class);
 
-    /** How long to wait for an older process of the same member that has not ended yet. */
+    /** How long to wait for the member's previous process to release the lock. */
     private static final int BUSY_MILLIS = 1_000;
 
     private static final List<String> TABLES = List.of(
@@ -47,7 +47,7 @@ final class SqliteFile implements AutoCloseable {
             "CREATE TABLE IF NOT EXISTS chunk (snapshot_index INTEGER, chunk_index INTEGER, chunk_count INTEGER NOT NULL,"
                     + " value BLOB NOT NULL, PRIMARY KEY (snapshot_index, chunk_index))");
 
-    /** The newest complete snapshot; null if there is none. */
+    /** Selects the index of the newest complete snapshot, or NULL if there is none. */
     private static final String NEWEST = """
             (SELECT max(snapshot_index) FROM
               (SELECT snapshot_index FROM chunk GROUP BY snapshot_index HAVING count(*) = max(chunk_count)))\
@@ -63,13 +63,13 @@ final class SqliteFile implements AutoCloseable {
     private final PreparedStatement deleteSnapshot;
     private final PreparedStatement deleteOlderSnapshots;
 
-    /** Reads an entry. */
+    /** Deserializes a log entry. */
     @FunctionalInterface
     interface EntryReader<T> {
         T read(byte[] value) throws IOException;
     }
 
-    /** Reads a chunk. */
+    /** Deserializes a snapshot chunk. */
     @FunctionalInterface
     interface ChunkReader<T> {
         T read(long snapshotIndex, int chunkIndex, byte[] value) throws IOException;
@@ -88,9 +88,9 @@ final class SqliteFile implements AutoCloseable {
     }
 
     /**
-     * Opens the file in a directory, or creates it.
+     * Opens or creates the database in the given directory.
      *
-     * @throws FatalException if it cannot be written, or if another process has it open
+     * @throws FatalException if the file is not writable or is locked by another process
      */
     static SqliteFile open(Path directory) {
         Path path = directory.resolve(NAME);
@@ -130,9 +130,9 @@ final class SqliteFile implements AutoCloseable {
     }
 
     /**
-     * Writes into a new file to which member it belongs.
+     * Records the owning member in a new database, or verifies the owner of an existing one.
      *
-     * @throws FatalException if the file belongs to another member
+     * @throws FatalException if the database belongs to another member
      */
     void claim(ClusterId cluster, MemberId member) {
         DiskOwner claimant = DiskOwner.newBuilder()
@@ -170,7 +170,7 @@ final class SqliteFile implements AutoCloseable {
         putState.executeUpdate();
     }
 
-    /** All entries, by index. */
+    /** Returns all log entries in index order. */
     <T> List<T> entries(EntryReader<T> reader) throws SQLException, IOException {
         List<T> entries = new ArrayList<>();
         try (Statement statement = connection.createStatement();
@@ -188,14 +188,14 @@ final class SqliteFile implements AutoCloseable {
         putEntry.executeUpdate();
     }
 
-    /** Deletes entries from one index to another, both included. */
+    /** Deletes the entries in the given inclusive index range. */
     void deleteEntries(long from, long to) throws SQLException {
         deleteEntries.setLong(1, from);
         deleteEntries.setLong(2, to);
         deleteEntries.executeUpdate();
     }
 
-    /** The chunks of the newest complete snapshot, in order; empty if there is none. */
+    /** Returns the chunks of the newest complete snapshot in order, or an empty list if there is none. */
     <T> List<T> newestSnapshot(ChunkReader<T> reader) throws SQLException, IOException {
         List<T> chunks = new ArrayList<>();
         String select = "SELECT snapshot_index, chunk_index, value FROM chunk WHERE snapshot_index = " + NEWEST
@@ -235,7 +235,7 @@ final class SqliteFile implements AutoCloseable {
         connection.rollback();
     }
 
-    /** Closes the file. What was not committed is lost. */
+    /** Closes the database, rolling back uncommitted writes. */
     @Override
     public void close() {
         try (connection) {

@@ -1,6 +1,4 @@
-/**
- * The disks of members. There are two kinds: an SQLite database, and one in memory for members that share a process.
- */
+/** Member storage, backed by SQLite or by memory. */
 @NullMarked
 package dev.rafthttp.kvstore.store;
 

@@ -18,7 +18,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The tests that every kind of disk must pass. */
+/** Contract tests for {@link MemberDisk} implementations. */
 abstract class MemberDiskTest {
     static final RaftEndpoint MEMBER = MemberEndpoint.of(1);
 
@@ -30,7 +30,7 @@ abstract class MemberDiskTest {
             .build();
     private MemberDisk disk;
 
-    /** An empty disk. */
+    /** Creates an empty disk. */
     abstract MemberDisk newDisk();
 
     @BeforeEach

@@ -50,7 +50,7 @@ class SqliteDiskTest extends MemberDiskTest {
     @Test
     void shouldRestoreWhatWasFlushedWhenTheProcessWasKilled() throws IOException {
         written();
-        // What a kill leaves is what is in the files while the disk is open.
+        // Simulate a crash by copying the files while the disk is still open.
         Path left = Files.createDirectory(directory.resolve("left"));
         try (Stream<Path> files = Files.list(data())) {
             for (Path file : files.toList()) {
