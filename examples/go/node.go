@@ -89,7 +89,7 @@ func (n *node) handleEvent(name string, data map[string]any) {
 		fmt.Println("run", run)
 		if n.run != "" && n.run != run {
 			// A real node would resend its peers (PUT /v1/peers) and report in-flight snapshots as failed.
-			fmt.Println("the sidecar was started again")
+			fmt.Println("sidecar restarted")
 		}
 		n.run = run
 	case "member-removed":

@@ -34,9 +34,9 @@ import java.util.regex.Pattern;
  * streaming request of frames: a big-endian 64-bit length followed by a raftpb.Message.
  */
 class Node {
-    private static final long SEND_EVERY_MILLIS = 500;
-    private static final long AGAIN_NANOS = 1_000_000_000;
-    private static final int REMOVED = 3;
+    private static final long HEARTBEAT_INTERVAL_MILLIS = 500;
+    private static final long RETRY_DELAY_NANOS = 1_000_000_000;
+    private static final int EXIT_REMOVED = 3;
 
     private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final BlockingQueue<Message> out = new LinkedBlockingQueue<>(1024);
@@ -51,22 +51,22 @@ class Node {
     public static void main(String[] args) throws Exception {
         Node node = new Node(URI.create(args.length > 0 ? args[0] : "http://127.0.0.1:2381"));
         int beats = args.length > 1 ? Integer.parseInt(args[1]) : Integer.MAX_VALUE;
-        again("send", node::send);
-        again("read", node::read);
-        again("events", node::listen);
+        retryForever("send", node::send);
+        retryForever("read", node::read);
+        retryForever("events", node::readEvents);
         while (node.responses.get() < beats) {
             try {
-                node.beat();
+                node.sendHeartbeats();
             } catch (IOException e) {
-                System.err.println("beat: " + e + "; again");
+                System.err.println("failed to send heartbeats: " + e + "; retrying");
             }
-            Thread.sleep(SEND_EVERY_MILLIS);
+            Thread.sleep(HEARTBEAT_INTERVAL_MILLIS);
         }
         System.out.println(node.responses + " heartbeat responses");
         System.exit(0);
     }
 
-    private void beat() throws IOException, InterruptedException {
+    private void sendHeartbeats() throws IOException, InterruptedException {
         long member = Long.parseUnsignedLong(values(text("/v1/status"), "member").get(0), 16);
         for (String peer : values(text("/v1/peers"), "id")) {
             out.put(message(MessageType.MsgHeartbeat, member, Long.parseUnsignedLong(peer, 16)).build());
@@ -89,18 +89,18 @@ class Node {
         }
     }
 
-    private void happened(String name, String data) {
+    private void handleEvent(String name, String data) {
         if (name.equals("run")) {
             String started = values(data, "run").get(0);
             System.out.println("run " + started);
             if (!run.isEmpty() && !run.equals(started)) {
                 // A real node would resend its peers (PUT /v1/peers) and report in-flight snapshots as failed.
-                System.out.println("the sidecar was started again");
+                System.out.println("sidecar restarted");
             }
             run = started;
         } else if (name.equals("member-removed")) {
             System.out.println("removed: " + data);
-            System.exit(REMOVED);
+            System.exit(EXIT_REMOVED);
         }
     }
 
@@ -131,7 +131,7 @@ class Node {
                 frames.flush();
             }
         } catch (IOException | InterruptedException e) {
-            System.err.println("writing ended: " + e);
+            System.err.println("frame writer stopped: " + e);
         }
     }
 
@@ -147,33 +147,33 @@ class Node {
     }
 
     /** Handles server-sent events until the sidecar closes the response. */
-    private void listen() throws Exception {
+    private void readEvents() throws Exception {
         String name = "";
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(get("/v1/events"), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (line.startsWith("event:")) {
                     name = line.substring("event:".length()).strip();
                 } else if (line.startsWith("data:")) {
-                    happened(name, line.substring("data:".length()).strip());
+                    handleEvent(name, line.substring("data:".length()).strip());
                 }
             }
         }
-        throw new EOFException("the sidecar ended its response");
+        throw new EOFException("response closed by the sidecar");
     }
 
     private interface Work {
         void run() throws Exception;
     }
 
-    private static void again(String what, Work work) {
+    private static void retryForever(String name, Work work) {
         Thread thread = new Thread(() -> {
             while (true) {
                 try {
                     work.run();
                 } catch (Exception e) {
-                    System.err.println(what + ": " + e + "; again");
+                    System.err.println(name + " failed: " + e + "; retrying");
                 }
-                LockSupport.parkNanos(AGAIN_NANOS);
+                LockSupport.parkNanos(RETRY_DELAY_NANOS);
             }
         });
         thread.setDaemon(true);

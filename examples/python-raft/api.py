@@ -30,7 +30,7 @@ class Request:
 def member_id(text: str) -> str:
     """Normalizes a hexadecimal member ID."""
     if not 0 < int(text, 16) < 2**64:
-        raise ValueError(f"the ID is {text}: expected 1 to 16 hexadecimal digits, not 0")
+        raise ValueError(f"invalid member ID {text}: expected 1 to 16 hexadecimal digits, not 0")
     return f"{int(text, 16):x}"
 
 
@@ -38,7 +38,7 @@ def _peer_url(text: str) -> str:
     """Validates a peer URL, because one invalid URL would make the sidecar reject the whole peer set."""
     url = urllib.parse.urlsplit(text)
     if url.scheme not in ("http", "https") or not url.hostname or not url.port or url.path:
-        raise ValueError(f"the peer URL is {text!r}: expected http://HOST:PORT")
+        raise ValueError(f"invalid peer URL {text!r}: expected http://HOST:PORT")
     return text
 
 
@@ -49,7 +49,7 @@ class _Handler(BaseHTTPRequestHandler):
     def _command(self):
         length = int(self.headers.get("Content-Length", 0))
         if not 0 <= length <= MAX_BODY_BYTES:
-            raise ValueError(f"the body has {length} bytes: expected at most {MAX_BODY_BYTES}")
+            raise ValueError(f"invalid Content-Length {length}: must be between 0 and {MAX_BODY_BYTES}")
         body = self.rfile.read(length).decode()
         match self.command, *self.path.split("/", 2)[1:]:
             case "GET", "status":
@@ -64,7 +64,7 @@ class _Handler(BaseHTTPRequestHandler):
                 return ["remove", member_id(member)]
             case "PUT", "leader", member:
                 return ["transfer", member_id(member)]
-        raise ValueError(f"there is no {self.command} {self.path}")
+        raise ValueError(f"unknown endpoint {self.command} {self.path}")
 
     def _serve(self):
         try:

@@ -18,7 +18,7 @@ import time
 from pathlib import Path
 
 import api
-from raft import NOBODY, Raft
+from raft import NONE, Raft
 from raftpb import Entry, Message, Snapshot
 from sidecar import Draining, Sidecar, SnapshotResult, Stop, Unreachable
 from storage import Storage
@@ -30,7 +30,7 @@ SNAPSHOT_EVERY = 1000  # entries
 # Raft aborts a leadership transfer after one election timeout. The sidecar's default grace period is 5 s.
 HANDOVER_SECONDS = 2
 # A supervisor should not restart the node after this exit status.
-STOPPED = 3
+EXIT_STOPPED = 3
 
 
 class Node:
@@ -56,8 +56,8 @@ class Node:
     def run(self):
         self.sidecar.start()
         next_tick = time.monotonic()
-        while not self.has_handed_over():
-            for item in itertools.chain(self.take_batch(until=next_tick), self.sidecar.receive()):
+        while not self.can_exit():
+            for item in itertools.chain(self.next_batch(until=next_tick), self.sidecar.receive()):
                 self.handle(item)
             if time.monotonic() >= next_tick:
                 next_tick = time.monotonic() + TICK_SECONDS
@@ -67,7 +67,7 @@ class Node:
                 self.sidecar.send(message)
             self.apply_committed()
 
-    def take_batch(self, until):
+    def next_batch(self, until):
         try:
             first = self.inbox.get(timeout=max(0, until - time.monotonic()))
         except queue.Empty:
@@ -95,12 +95,12 @@ class Node:
         """Only sets the exit deadline, because a signal handler can interrupt the loop at any point."""
         self.exit_deadline = self.exit_deadline or time.monotonic() + HANDOVER_SECONDS
 
-    def has_handed_over(self):
+    def can_exit(self):
         """Returns whether the node may exit. A leader first transfers leadership to avoid an election timeout."""
         if self.exit_deadline is None:
             return False
         self.raft.transfer_leadership()
-        return self.raft.leader not in (self.raft.id, NOBODY) or time.monotonic() >= self.exit_deadline
+        return self.raft.leader not in (self.raft.id, NONE) or time.monotonic() >= self.exit_deadline
 
     # Clients
 
@@ -118,14 +118,14 @@ class Node:
                 if self.raft.propose([Entry(json.dumps([request.id, *request.command]).encode(), entry_type)]):
                     self.waiting[request.id] = (request, self.storage.term)
                 else:
-                    request.fail("there is no leader, or a change is in progress")
+                    request.fail("proposal rejected: no leader, or a membership or leadership change is in progress")
 
     def expire_requests(self):
         """Fails requests after a timeout or term change, because Raft does not report lost proposals."""
         for request, term in list(self.waiting.values()):
             if term != self.storage.term or time.monotonic() >= request.deadline:
                 del self.waiting[request.id]
-                request.fail("it may or may not be applied: the leader has changed, or has not responded")
+                request.fail("proposal outcome unknown: timed out or the leader changed")
 
     # The state machine
 
@@ -180,12 +180,12 @@ class Node:
 
 def stop(reason):
     log.error("stopping: %s", reason)
-    sys.exit(STOPPED)
+    sys.exit(EXIT_STOPPED)
 
 
 def crash(failure):
     """Exits on an uncaught exception in any thread, because the node would otherwise appear healthy but not work."""
-    log.critical("a thread has failed", exc_info=failure.exc_value)
+    log.critical("uncaught exception in a background thread", exc_info=failure.exc_value)
     os._exit(1)
 
 
@@ -197,13 +197,13 @@ def parse_options():
         return {api.member_id(member): url for member, url in (each.split("=", 1) for each in text.split(","))}
 
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--id", type=hexadecimal, default=1, help="this member's ID, hexadecimal")
-    parser.add_argument("--cluster", type=hexadecimal, default=1, help="the cluster's ID, hexadecimal")
-    parser.add_argument("--members", type=members, required=True, help="the peer URLs of all sidecars: ID=URL,ID=URL")
-    parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node, an http URL")
-    parser.add_argument("--data", type=Path, default="data", help="the directory of the log")
-    parser.add_argument("--listen", default="127.0.0.1:8080", help="where clients reach the keys")
-    parser.add_argument("--join", action="store_true", help="this member has been added to a running cluster")
+    parser.add_argument("--id", type=hexadecimal, default=1, help="member ID in hexadecimal")
+    parser.add_argument("--cluster", type=hexadecimal, default=1, help="cluster ID in hexadecimal")
+    parser.add_argument("--members", type=members, required=True, help="peer URLs of all sidecars: ID=URL,ID=URL")
+    parser.add_argument("--node", default="http://127.0.0.1:2381", help="the sidecar's --listen-node URL (http only)")
+    parser.add_argument("--data", type=Path, default="data", help="data directory")
+    parser.add_argument("--listen", default="127.0.0.1:8080", help="address to listen on for client requests")
+    parser.add_argument("--join", action="store_true", help="join a running cluster with an empty log")
     return parser.parse_args()
 
 

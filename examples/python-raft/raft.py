@@ -19,7 +19,7 @@ MAX_BYTES_PER_MESSAGE = 1 << 20
 MAX_ENTRIES_IN_FLIGHT = 256
 # The in-flight limit per follower. A higher limit would overflow the sidecar's queue and cause retransmissions.
 MAX_BYTES_IN_FLIGHT = 8 << 20
-NOBODY = 0
+NONE = 0
 
 
 @dataclass
@@ -92,7 +92,7 @@ class Raft:
 
     def propose(self, entries: list[Entry]) -> bool:
         """Returns False if the entries are dropped. Otherwise they may or may not be committed."""
-        if self.leader == NOBODY or self._successor != NOBODY:
+        if self.leader == NONE or self._successor != NONE:
             return False
         if self.role != "leader":
             self._outbox.append(Message("MsgProp", self.leader, self.id, term=0, entries=entries))
@@ -116,13 +116,13 @@ class Raft:
     def transfer_leadership(self, to: int | None = None):
         """Requests a leadership transfer to `to`. On the leader, it defaults to the most up-to-date follower."""
         if self.role != "leader":
-            if to is not None and self.leader != NOBODY:
+            if to is not None and self.leader != NONE:
                 self._outbox.append(Message("MsgTransferLeader", self.leader, to, self.storage.term))
             return
         if to is None:
             responding = [peer for peer, progress in self._followers.items() if not progress.probing]
-            to = max(responding, key=lambda peer: self._followers[peer].match, default=NOBODY)
-        if to in self._followers and self._successor == NOBODY:
+            to = max(responding, key=lambda peer: self._followers[peer].match, default=NONE)
+        if to in self._followers and self._successor == NONE:
             self._successor, self._elapsed = to, 0
             self._followers[to].due = True  # The append response shows whether the follower has caught up.
 
@@ -150,14 +150,14 @@ class Raft:
 
     # Elections
 
-    def _become(self, role, term, leader=NOBODY):
+    def _become(self, role, term, leader=NONE):
         if term > self.storage.term:
-            self.storage.term, self.storage.vote = term, NOBODY
-        if leader != NOBODY:
-            log.info("%x leads term %d", leader, term)
+            self.storage.term, self.storage.vote = term, NONE
+        if leader != NONE:
+            log.info("%x is the leader in term %d", leader, term)
         self.role, self.leader = role, leader
         self._elapsed, self._election_timeout = 0, random.randrange(ELECTION_TICKS, 2 * ELECTION_TICKS)
-        self._votes, self._followers, self._successor = set(), {}, NOBODY
+        self._votes, self._followers, self._successor = set(), {}, NONE
         self._pending_change = self.storage.last_index  # Any existing entry may be a membership change.
 
     def _campaign(self, role):
@@ -190,10 +190,10 @@ class Raft:
         last = self.storage.last_index
         grant = (m.log_term, m.index) >= (self.storage.term_at(last), last)
         if m.type == "MsgPreVote":
-            has_leader = self.leader != NOBODY and self._elapsed < ELECTION_TICKS
+            has_leader = self.leader != NONE and self._elapsed < ELECTION_TICKS
             grant = grant and m.term > self.storage.term and not has_leader
         else:
-            grant = grant and self.storage.vote in (NOBODY, m.sender)
+            grant = grant and self.storage.vote in (NONE, m.sender)
             if grant:
                 self.storage.vote, self._elapsed = m.sender, 0
         self._send(m.type + "Resp", m.sender, term=m.term if grant else self.storage.term, reject=not grant)
@@ -203,7 +203,7 @@ class Raft:
         active = {peer for peer, progress in self._followers.items() if progress.active}
         for progress in self._followers.values():
             progress.active = False
-        self._elapsed, self._successor = 0, NOBODY
+        self._elapsed, self._successor = 0, NONE
         if not self._is_majority(active | {self.id}):
             self._become("follower", self.storage.term)
 

@@ -46,16 +46,16 @@ _TYPE, _ENTRIES, _SNAPSHOT = 1, 7, 9
 
 def encode_frame(message: Message) -> list[bytes]:
     """Returns the length-prefixed message as a list of parts, so that snapshot data is not copied."""
-    head = _field(_TYPE, _TYPE_NUMBERS[message.type])
-    head += b"".join(_field(number, getattr(message, name)) for number, name in _NUMBERS.items())
-    head += b"".join(_field(_ENTRIES, _field(1, _ENTRY_TYPES.index(e.type)) + _field(2, e.term) + _field(3, e.index)
+    header = _field(_TYPE, _TYPE_NUMBERS[message.type])
+    header += b"".join(_field(number, getattr(message, name)) for number, name in _NUMBERS.items())
+    header += b"".join(_field(_ENTRIES, _field(1, _ENTRY_TYPES.index(e.type)) + _field(2, e.term) + _field(3, e.index)
                             + _field(4, e.data)) for e in message.entries)
     data = b""
     if snapshot := message.snapshot:
         data = snapshot.data
         prefix = _field(2, _field(2, snapshot.index) + _field(3, snapshot.term)) + _bytes_header(1, len(data))
-        head += _bytes_header(_SNAPSHOT, len(prefix) + len(data)) + prefix
-    return [(len(head) + len(data)).to_bytes(8) + head, data]
+        header += _bytes_header(_SNAPSHOT, len(prefix) + len(data)) + prefix
+    return [(len(header) + len(data)).to_bytes(8) + header, data]
 
 
 def decode(encoded: bytes) -> Message:

@@ -164,14 +164,14 @@ class Sidecar:
             else:
                 if is_outage:
                     log.info("connected to the sidecar")
-                began = time.monotonic()
+                start_time = time.monotonic()
                 with self.changed:
                     self._session = session
                     session.run(readers)
                     self.changed.wait_for(lambda: session.error)
                     self._session = None
                 log.warning("lost the connection to the sidecar; reconnecting: %s", session.error)
-                if time.monotonic() - began > MAX_BACKOFF_SECONDS:
+                if time.monotonic() - start_time > MAX_BACKOFF_SECONDS:
                     backoff = MIN_BACKOFF_SECONDS
             if session.is_final:
                 return
@@ -284,7 +284,7 @@ class _Session:
         """Waits until `condition` returns a truthy value, and returns that value. The caller holds the lock."""
         result = self._changed.wait_for(lambda: self.error or condition())
         if self.error:
-            raise SidecarError("the session has ended")
+            raise SidecarError("session closed")
         return result
 
     # Sending
@@ -295,7 +295,7 @@ class _Session:
             return False
         if message.type == "MsgSnap":
             if len(self._pending_snapshots) >= MAX_PENDING_SNAPSHOTS:
-                self._client.warn("dropped a snapshot to %x: too many are waiting", message.to)
+                self._client.warn("dropped a snapshot to %x: the snapshot queue is full", message.to)
                 return False
             self._unsent_snapshots.append(message)
             self._pending_snapshots.append(message)
@@ -336,7 +336,7 @@ class _Session:
 
         def watch(sock):
             sock.recv(1)  # Returns when the sidecar responds or disconnects, which an idle writer would not notice.
-            raise SidecarError("POST /v1/messages ended")
+            raise SidecarError("POST /v1/messages closed by the sidecar")
 
         connection = self._connect(timeout=None)
         self._spawn(watch, connection.sock)
@@ -353,7 +353,7 @@ class _Session:
                 headers = {**FRAMES, "Content-Length": sum(map(len, parts))}
                 counts = json.loads(self._call("POST", "/v1/messages", parts, headers, timeout=None))
                 if counts["accepted"] + counts["dropped"] != 1:
-                    raise SidecarError("the sidecar ended the request before it had read the snapshot")
+                    raise SidecarError("the sidecar closed the request before reading the snapshot")
             except FAILURES as error:
                 self._client.warn("failed to send a snapshot to %x: %s", message.to, error)
                 self._complete_snapshot(message, succeeded=False)
@@ -382,12 +382,12 @@ class _Session:
         try:
             message = raftpb.decode(encoded)
         except ValueError as error:
-            self._client.warn("dropped a received message: cannot decode it: %s", error)
+            self._client.warn("dropped a received message: cannot decode payload: %s", error)
             return
         if has_group:
-            self._client.warn("dropped a received message: it belongs to a group")
+            self._client.warn("dropped a received message: groups are not supported")
         elif has_separate_data:
-            log.error("dropped a received snapshot: it has separate data besides its own")
+            log.error("dropped a received snapshot: separate data is not supported")
             self._call("DELETE", f"/v1/snapshots/{message.snapshot.term}-{message.snapshot.index}")
         else:
             # Proposals share this queue, because this Raft never blocks on one. `receive` checks for a suspension.
@@ -416,7 +416,7 @@ class _Session:
                 case "member-removed":
                     self._stop("this member was removed: " + data["reason"])
                 case "missed":
-                    raise SidecarError("missed events of the sidecar, which may include reports for Raft")
+                    raise SidecarError("missed sidecar events that may include Raft reports")
 
     # Peers
 
@@ -462,7 +462,7 @@ class _Session:
         with self._changed:
             if self.error:
                 connection.close()
-                raise SidecarError("the session has ended")
+                raise SidecarError("session closed")
             self._sockets.add(connection.sock)
             connection.sock.settimeout(timeout)
             for option in socket.SO_RCVBUF, socket.SO_SNDBUF:
@@ -498,7 +498,7 @@ def _read(response, length):
     # Use a lazily filled mapping: zeroing a large bytearray would hold the GIL long enough to look like a suspension.
     buffer = mmap.mmap(-1, length) if length > MAX_QUEUED_BYTES else bytearray(length)
     if length and response.readinto(buffer) < length:
-        raise SidecarError("GET /v1/messages ended")
+        raise SidecarError("GET /v1/messages closed by the sidecar")
     return buffer
 
 
@@ -510,7 +510,7 @@ def _parse_events(response):
             name = value.strip()
         elif key == "data":
             yield name, json.loads(value)
-    raise SidecarError("GET /v1/events ended")
+    raise SidecarError("GET /v1/events closed by the sidecar")
 
 
 def _remove(items, item):

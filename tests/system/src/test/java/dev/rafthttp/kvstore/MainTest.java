@@ -33,10 +33,10 @@ class MainTest {
 
     @ParameterizedTest
     @CsvSource({
-        "--members, 2, 3 to 9",
+        "--members, 2, between 3 and 9",
         "--members, three, int",
-        "--seconds, 0, 1 to 3600",
-        "--writers, 5000, 1 to 4096",
+        "--seconds, 0, between 1 and 3600",
+        "--writers, 5000, between 1 and 4096",
         "--seed, x, long",
     })
     void shouldSayInOneLineWhatIsExpectedWhenAnOptionIsWrong(String option, String value, String expected) {
@@ -52,7 +52,7 @@ class MainTest {
         int status = run(Map.of("RAFTHTTP_MEMBERS", "99"));
 
         assertThat(status).isEqualTo(2);
-        assertThat(text(err)).contains("--members is 99");
+        assertThat(text(err)).contains("invalid --members 99");
     }
 
     @Test
@@ -62,7 +62,7 @@ class MainTest {
         int status = run(Map.of("RAFTHTTP_MEMBERS", "99", "RAFTHTTP_KEEP", "true"), "--members", "5");
 
         assertThat(status).isZero();
-        assertThat(text(out)).contains("member 5 at").contains("keys of member 5 at");
+        assertThat(text(out)).contains("member 5 at").contains("member 5 serves keys at");
     }
 
     @Test
@@ -75,12 +75,12 @@ class MainTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-        RAFTHTTP_NAME            | c                         | --name is c, expected one of [a, b]
-        RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b            | --initial-cluster contains b, expected NAME=URL
+        RAFTHTTP_NAME            | c                         | --name c is not in --initial-cluster [a, b]
+        RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b            | invalid --initial-cluster entry b: expected NAME=URL
         RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=h:2        | h:2
-        RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=http://h:1 | two members the same URLs
-        RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls names [a], expected [a, b]
-        RAFTHTTP_LISTEN_KV       | nowhere                   | --listen-kv is nowhere, expected http://HOST:PORT
+        RAFTHTTP_INITIAL_CLUSTER | a=http://h:1,b=http://h:1 | duplicate peer URLs
+        RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls members [a] do not match --initial-cluster [a, b]
+        RAFTHTTP_LISTEN_KV       | nowhere                   | invalid --listen-kv nowhere: expected http://HOST:PORT
         """)
     void shouldNameTheValueWhenANodesOptionIsInvalid(String variable, String value, String expected) {
         Map<String, String> environment = new HashMap<>(Map.of(
@@ -97,7 +97,7 @@ class MainTest {
                 stop);
 
         assertThat(status).isEqualTo(2);
-        assertThat(text(err)).startsWith("kvstore node: --").contains(expected).hasLineCount(1);
+        assertThat(text(err)).startsWith("kvstore node: ").contains(expected).hasLineCount(1);
     }
 
     @Test

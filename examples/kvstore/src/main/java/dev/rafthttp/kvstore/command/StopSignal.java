@@ -18,7 +18,7 @@ public final class StopSignal {
     /** Thrown when a wait is aborted by the signal. */
     public static final class StoppedException extends Exception {
         private StoppedException() {
-            super("stopped before the end");
+            super("wait aborted by the stop signal");
         }
     }
 

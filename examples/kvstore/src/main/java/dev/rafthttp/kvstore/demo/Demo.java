@@ -62,8 +62,8 @@ final class Demo {
         } catch (StoppedException stopped) {
             out.println("stopped before the replicas were compared");
             return 0;
-        } catch (StandstillException standstill) {
-            out.println("PROBLEM: " + standstill.getMessage());
+        } catch (StalledException stalled) {
+            out.println("PROBLEM: " + stalled.getMessage());
             return 1;
         } finally {
             timer.shutdownNow();
@@ -71,12 +71,12 @@ final class Demo {
         }
     }
 
-    private int run(KvCluster cluster, ScheduledExecutorService timer) throws StoppedException, StandstillException {
+    private int run(KvCluster cluster, ScheduledExecutorService timer) throws StoppedException, StalledException {
         cluster.start();
         cluster.peerUrls().forEach((id, url) -> out.println("member " + id + " at " + url));
         cluster.kvUrls()
-                .forEach(
-                        (id, url) -> out.println("keys of member " + id + " at " + url + KvServer.KEYS_PATH + "{key}"));
+                .forEach((id, url) ->
+                        out.println("member " + id + " serves keys at " + url + KvServer.KEYS_PATH + "{key}"));
         out.println(options.writers() + " writers, " + options.duration().toSeconds() + " s, seed " + options.seed());
         leader(cluster);
 
@@ -97,7 +97,7 @@ final class Demo {
         Summary summary = summarize(cluster, load, elapsed, failoverPause);
         summary.print(out);
         if (options.keep()) {
-            out.println("the members keep running; Ctrl-C ends them");
+            out.println("the members keep running; press Ctrl-C to stop");
             out.flush();
             stop.await();
         }
@@ -108,35 +108,35 @@ final class Demo {
      * Kills the leader and restarts it once the others have compacted their logs, which forces a snapshot transfer.
      * Returns the time until the next acknowledged write.
      */
-    private Duration failOver(KvCluster cluster, Progress progress) throws StoppedException, StandstillException {
+    private Duration failOver(KvCluster cluster, Progress progress) throws StoppedException, StalledException {
         KvNode victim = leader(cluster);
         MemberId id = victim.id();
         long killed = System.nanoTime();
         cluster.kill(id);
         stats.leaderKilled();
-        progress.note("member " + id + ", the leader, is killed");
+        progress.note("killed member " + id + " (the leader)");
         await("no write was acknowledged after the leader was killed", stats.firstAfterFailover()::isDone);
         Duration pause = Duration.ofNanos(stats.firstAfterFailover().join() - killed);
-        progress.note("member " + leader(cluster).id() + " leads");
+        progress.note("member " + leader(cluster).id() + " is the new leader");
 
         // After a snapshot, MicroRaft retains a tenth of the entries for lagging followers.
-        long forgotten = victim.appliedIndex() + KvNode.SNAPSHOT_EVERY / 5;
+        long compactedIndex = victim.appliedIndex() + KvNode.SNAPSHOT_EVERY / 5;
         await(
                 "no snapshot was taken",
                 () -> cluster.leader()
-                        .filter(leader -> leader.snapshotIndex() > forgotten)
+                        .filter(leader -> leader.snapshotIndex() > compactedIndex)
                         .isPresent());
-        KvNode returned = cluster.bringBack(id);
-        progress.note("member " + id + " is back, at index " + returned.appliedIndex());
-        await("member " + id + " was not given a snapshot", () -> returned.snapshotInstalls() > 0);
-        progress.note("member " + id + " has installed a snapshot");
+        KvNode restarted = cluster.restart(id);
+        progress.note("member " + id + " restarted at index " + restarted.appliedIndex());
+        await("member " + id + " did not receive a snapshot", () -> restarted.snapshotInstalls() > 0);
+        progress.note("member " + id + " installed a snapshot");
         return pause;
     }
 
     private Summary summarize(KvCluster cluster, WriteLoad load, Duration elapsed, Duration failoverPause)
             throws StoppedException {
         List<String> problems = new ArrayList<>(load.failures());
-        stop.await(() -> isLevel(cluster), timeout);
+        stop.await(() -> isCaughtUp(cluster), timeout);
         List<Replica> replicas = cluster.running().stream().map(KvNode::replica).toList();
         problems.addAll(Replica.differences(replicas));
         problems.addAll(stats.violations());
@@ -155,14 +155,14 @@ final class Demo {
     }
 
     /** Returns whether every member has reached the leader's applied index. */
-    private static boolean isLevel(KvCluster cluster) {
+    private static boolean isCaughtUp(KvCluster cluster) {
         Optional<KvNode> leader = cluster.leader();
         return leader.isPresent()
                 && cluster.running().stream()
                         .allMatch(node -> node.appliedIndex() == leader.get().appliedIndex());
     }
 
-    private KvNode leader(KvCluster cluster) throws StoppedException, StandstillException {
+    private KvNode leader(KvCluster cluster) throws StoppedException, StalledException {
         Optional<KvNode> leader = cluster.leader();
         while (leader.isEmpty()) {
             await("no leader was elected", () -> cluster.leader().isPresent());
@@ -171,15 +171,15 @@ final class Demo {
         return leader.get();
     }
 
-    private void await(String otherwise, BooleanSupplier condition) throws StoppedException, StandstillException {
+    private void await(String failureMessage, BooleanSupplier condition) throws StoppedException, StalledException {
         if (!stop.await(condition, timeout)) {
-            throw new StandstillException(otherwise + " within " + timeout.toSeconds() + " s");
+            throw new StalledException(failureMessage + " within " + timeout.toSeconds() + " s");
         }
     }
 
     /** Thrown when the cluster makes no progress within the timeout. */
-    private static final class StandstillException extends Exception {
-        StandstillException(String message) {
+    private static final class StalledException extends Exception {
+        StalledException(String message) {
             super(message);
         }
     }

@@ -17,14 +17,15 @@ record DemoOptions(int members, Duration duration, int writers, boolean keep, lo
 
     /** @throws IllegalArgumentException if a value is out of range */
     DemoOptions {
-        range("--members", members, 3, 9);
-        range("--seconds", duration.toSeconds(), 1, 3600);
-        range("--writers", writers, 1, 4096);
+        checkRange("--members", members, 3, 9);
+        checkRange("--seconds", duration.toSeconds(), 1, 3600);
+        checkRange("--writers", writers, 1, 4096);
     }
 
-    private static void range(String option, long value, long min, long max) {
+    private static void checkRange(String option, long value, long min, long max) {
         if (value < min || value > max) {
-            throw new IllegalArgumentException(option + " is " + value + ", expected " + min + " to " + max);
+            throw new IllegalArgumentException(
+                    "invalid " + option + " " + value + ": must be between " + min + " and " + max);
         }
     }
 }

@@ -17,9 +17,9 @@ final class Progress {
     private final WriteStats stats;
     private final PrintStream out;
     private final long startNanos;
-    private @Nullable ScheduledFuture<?> ticking;
+    private @Nullable ScheduledFuture<?> ticker;
     /** The committed count at the last progress line. Accessed only by the timer thread. */
-    private long told;
+    private long lastCommitted;
 
     Progress(KvCluster cluster, WriteStats stats, PrintStream out, long startNanos) {
         this.cluster = cluster;
@@ -31,12 +31,12 @@ final class Progress {
     void start(ScheduledExecutorService timer) {
         out.printf(Locale.ROOT, "%8s  %8s  %6s  %12s  %10s%n", "time", "leader", "term", "committed", "writes/s");
         out.flush();
-        ticking = timer.scheduleAtFixedRate(this::tell, 1, 1, TimeUnit.SECONDS);
+        ticker = timer.scheduleAtFixedRate(this::printProgress, 1, 1, TimeUnit.SECONDS);
     }
 
     void stop() {
-        if (ticking != null) {
-            ticking.cancel(false);
+        if (ticker != null) {
+            ticker.cancel(false);
         }
     }
 
@@ -45,7 +45,7 @@ final class Progress {
         out.flush();
     }
 
-    private void tell() {
+    private void printProgress() {
         Optional<KvNode> leader = cluster.leader();
         long committed = stats.acknowledgedCount();
         out.printf(
@@ -55,9 +55,9 @@ final class Progress {
                 leader.map(node -> node.id().toString()).orElse("-"),
                 leader.map(node -> Integer.toString(node.term())).orElse("-"),
                 committed,
-                committed - told);
+                committed - lastCommitted);
         out.flush();
-        told = committed;
+        lastCommitted = committed;
     }
 
     private double elapsedSeconds() {

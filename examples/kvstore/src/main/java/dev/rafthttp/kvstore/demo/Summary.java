@@ -32,7 +32,7 @@ record Summary(
         List<String> problems) {
 
     /** Limits the output when a bug affects every key. */
-    private static final int PROBLEMS_PRINTED = 20;
+    private static final int MAX_PRINTED_PROBLEMS = 20;
 
     /** Returns 1 if the replicas differ or an acknowledged write was lost, and 0 otherwise. */
     int exitStatus() {
@@ -59,7 +59,7 @@ record Summary(
         line(
                 out,
                 "failover pause",
-                "%.2f s, of which MicroRaft waits %d s for the leader",
+                "%.2f s, including MicroRaft's %d s leader timeout",
                 seconds(failoverPause),
                 KvNode.LEADER_TIMEOUT_SECONDS);
         line(out, "retried attempts", "%,d", retries);
@@ -69,16 +69,16 @@ record Summary(
                 "replicas",
                 "%d, %s: %,d keys at index %,d, digest %.16s",
                 replicas.size(),
-                problems.isEmpty() ? "equal" : "NOT AS PROMISED",
+                problems.isEmpty() ? "equal" : "INCONSISTENT",
                 first.entries().size(),
                 first.appliedIndex(),
                 first.digest());
         if (problems.isEmpty()) {
             line(out, "acknowledged writes", "none lost");
         }
-        problems.stream().limit(PROBLEMS_PRINTED).forEach(problem -> out.println("  PROBLEM: " + problem));
-        if (problems.size() > PROBLEMS_PRINTED) {
-            out.println("  and " + (problems.size() - PROBLEMS_PRINTED) + " more");
+        problems.stream().limit(MAX_PRINTED_PROBLEMS).forEach(problem -> out.println("  PROBLEM: " + problem));
+        if (problems.size() > MAX_PRINTED_PROBLEMS) {
+            out.println("  and " + (problems.size() - MAX_PRINTED_PROBLEMS) + " more");
         }
         out.flush();
     }

@@ -47,7 +47,7 @@ public final class KvCluster implements AutoCloseable {
     private final SortedMap<MemberId, KvNode> running = new ConcurrentSkipListMap<>();
     private final SortedMap<MemberId, URI> kvUrls;
     private final Map<MemberId, KvServer> kvServers = new HashMap<>();
-    private int installsOfTheKilled;
+    private int killedMemberInstalls;
 
     /**
      * @param size the number of members, which are numbered from 1
@@ -121,25 +121,25 @@ public final class KvCluster implements AutoCloseable {
     public void kill(MemberId id) {
         KvNode node = running.get(id);
         if (node == null) {
-            throw new IllegalArgumentException("member " + id + " does not run");
+            throw new IllegalArgumentException("member " + id + " is not running");
         }
         node.close();
         stopServing(id);
         running.remove(id);
-        installsOfTheKilled += node.snapshotInstalls();
+        killedMemberInstalls += node.snapshotInstalls();
     }
 
     /** Restarts a killed member with its previous disk and address. */
-    public KvNode bringBack(MemberId id) {
+    public KvNode restart(MemberId id) {
         if (running.containsKey(id)) {
-            throw new IllegalArgumentException("member " + id + " runs");
+            throw new IllegalArgumentException("member " + id + " is already running");
         }
         return startMember(id);
     }
 
     /** Returns the total number of snapshots installed from other members. */
     public int snapshotInstalls() {
-        return installsOfTheKilled
+        return killedMemberInstalls
                 + running.values().stream().mapToInt(KvNode::snapshotInstalls).sum();
     }
 
@@ -192,7 +192,7 @@ public final class KvCluster implements AutoCloseable {
     private MemberDisk disk(MemberId id) {
         MemberDisk disk = disks.get(id);
         if (disk == null) {
-            throw new IllegalArgumentException("member " + id + " is not one of " + disks.keySet());
+            throw new IllegalArgumentException("unknown member " + id + "; members are " + disks.keySet());
         }
         return disk;
     }

@@ -74,7 +74,7 @@ final class KvHandler extends Handler.Abstract {
     }
 
     /** Reads the request body. Drains an oversized body, because many clients finish sending before they read. */
-    private static void readValue(Request request, Response response, Callback callback, Consumer<ByteString> then) {
+    private static void readValue(Request request, Response response, Callback callback, Consumer<ByteString> onValue) {
         ByteString.Output value = ByteString.newOutput();
         Content.Sink sink = (last, bytes, written) -> {
             if (value.size() <= KvServer.MAX_VALUE_BYTES) {
@@ -85,9 +85,9 @@ final class KvHandler extends Handler.Abstract {
         };
         Runnable read = () -> {
             if (value.size() <= KvServer.MAX_VALUE_BYTES) {
-                then.accept(value.toByteString());
+                onValue.accept(value.toByteString());
             } else {
-                String error = "a value has at most " + KvServer.MAX_VALUE_BYTES + " bytes";
+                String error = "value exceeds the limit of " + KvServer.MAX_VALUE_BYTES + " bytes";
                 respond(response, callback, HttpStatus.PAYLOAD_TOO_LARGE_413, error);
             }
         };
@@ -131,11 +131,7 @@ final class KvHandler extends Handler.Abstract {
         if (cause instanceof NotLeaderException notLeader) {
             redirect(request, response, callback, notLeader.getLeader());
         } else if (cause instanceof IndeterminateStateException || cause instanceof TimeoutException) {
-            respond(
-                    response,
-                    callback,
-                    HttpStatus.SERVICE_UNAVAILABLE_503,
-                    "it is not known whether this write will be committed; write it again");
+            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "write outcome unknown; retry the request");
         } else if (cause instanceof RaftException
                 || cause instanceof RejectedExecutionException
                 || cause instanceof IllegalStateException) {
@@ -150,7 +146,7 @@ final class KvHandler extends Handler.Abstract {
                 ? Optional.ofNullable(kvUrls.get(member.id()))
                 : Optional.empty();
         if (url.isEmpty()) {
-            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "no member leads now");
+            respond(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "no leader is known");
             return;
         }
         response.getHeaders()
@@ -159,7 +155,7 @@ final class KvHandler extends Handler.Abstract {
                 response,
                 callback,
                 HttpStatus.TEMPORARY_REDIRECT_307,
-                "member " + node.id() + " does not lead, member " + leader + " does");
+                "member " + node.id() + " is not the leader; the leader is member " + leader);
     }
 
     private static void respond(Response response, Callback callback, int status, String text) {

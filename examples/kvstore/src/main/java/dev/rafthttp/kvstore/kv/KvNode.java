@@ -108,7 +108,7 @@ public final class KvNode implements KvStore, AutoCloseable {
                 .setStore(disk)
                 .setModelFactory(models)
                 .setRandom(random)
-                .setRaftNodeReportListener(this::reported);
+                .setRaftNodeReportListener(this::onReport);
         restored(disk)
                 .ifPresentOrElse(
                         builder::setRestoredState,
@@ -126,8 +126,8 @@ public final class KvNode implements KvStore, AutoCloseable {
     private static Optional<RestoredRaftState> restored(MemberDisk disk) {
         try {
             return disk.restore();
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException("the member's disk cannot be read: " + unreadable.getMessage(), unreadable);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot restore the Raft state: " + e.getMessage(), e);
         }
     }
 
@@ -142,7 +142,7 @@ public final class KvNode implements KvStore, AutoCloseable {
             raft.start().orTimeout(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         } catch (RuntimeException failure) {
             close();
-            throw new IllegalStateException("member " + id() + " cannot start", failure);
+            throw new IllegalStateException("failed to start member " + id(), failure);
         }
     }
 
@@ -184,7 +184,7 @@ public final class KvNode implements KvStore, AutoCloseable {
                         .orElseGet(() -> CompletableFuture.completedFuture(null)))
                 .orTimeout(LEADER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .exceptionally(failure -> {
-                    LOG.warn("member {} did not transfer its leadership: {}", id(), failure.toString());
+                    LOG.warn("member {} failed to transfer leadership: {}", id(), failure.toString());
                     return null;
                 });
     }
@@ -248,7 +248,7 @@ public final class KvNode implements KvStore, AutoCloseable {
         }
     }
 
-    private void reported(RaftNodeReport report) {
+    private void onReport(RaftNodeReport report) {
         RaftLogStats stats = report.getLog();
         snapshotInstalls = stats.getInstallSnapshotCount();
         snapshotIndex = stats.getLastSnapshotIndex();

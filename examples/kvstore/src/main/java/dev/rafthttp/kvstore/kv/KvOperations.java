@@ -15,7 +15,7 @@ public final class KvOperations implements OperationCodec {
         if (operation instanceof Command command) {
             return command.toByteString();
         }
-        throw foreign(operation);
+        throw unsupported(operation);
     }
 
     @Override
@@ -28,7 +28,7 @@ public final class KvOperations implements OperationCodec {
         if (chunk instanceof MapChunk content) {
             return content.toByteString();
         }
-        throw foreign(chunk);
+        throw unsupported(chunk);
     }
 
     @Override
@@ -36,7 +36,8 @@ public final class KvOperations implements OperationCodec {
         return MapChunk.parseFrom(chunk);
     }
 
-    private static IllegalArgumentException foreign(Object what) {
-        return new IllegalArgumentException("a " + what.getClass().getName() + " is not what this store writes");
+    private static IllegalArgumentException unsupported(Object value) {
+        return new IllegalArgumentException(
+                "cannot serialize unsupported type " + value.getClass().getName());
     }
 }

@@ -53,9 +53,9 @@ public final class KvServer implements AutoCloseable {
     public void bind() {
         try {
             connector.open();
-        } catch (IOException taken) {
-            Throwable reason = taken.getCause() == null ? taken : taken.getCause();
-            throw new FatalException("cannot serve keys at " + url + ": " + reason.getMessage(), taken);
+        } catch (IOException e) {
+            Throwable reason = e.getCause() == null ? e : e.getCause();
+            throw new FatalException("cannot serve keys at " + url + ": " + reason.getMessage(), e);
         }
     }
 
@@ -69,7 +69,7 @@ public final class KvServer implements AutoCloseable {
         try {
             server.start();
         } catch (Exception failure) {
-            throw new IllegalStateException("member " + member + " cannot serve its keys", failure);
+            throw new IllegalStateException("failed to start the HTTP server of member " + member, failure);
         }
     }
 
@@ -80,7 +80,7 @@ public final class KvServer implements AutoCloseable {
             // Jetty does not close a connector that was bound but never started.
             connector.close();
         } catch (Exception failure) {
-            throw new IllegalStateException("member " + member + " cannot stop serving its keys", failure);
+            throw new IllegalStateException("failed to stop the HTTP server of member " + member, failure);
         }
     }
 }

@@ -65,8 +65,8 @@ final class KvStateMachine implements StateMachine {
                 return replaced;
             }
         }
-        throw new IllegalArgumentException("operation at index " + commitIndex + " is a "
-                + operation.getClass().getName() + ", expected a Command");
+        throw new IllegalArgumentException("unsupported operation type at index " + commitIndex + ": "
+                + operation.getClass().getName());
     }
 
     @Override

@@ -61,7 +61,7 @@ final class RaftLoop implements RaftNodeExecutor, RaftNodeLifecycleAware, AutoCl
         thread.shutdown();
         try {
             if (!thread.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("member {}: Raft's thread has not ended within {}", member, CLOSE_TIMEOUT);
+                LOG.warn("member {}: Raft thread did not terminate within {}", member, CLOSE_TIMEOUT);
                 thread.shutdownNow();
             }
         } catch (InterruptedException interrupted) {
@@ -75,7 +75,7 @@ final class RaftLoop implements RaftNodeExecutor, RaftNodeLifecycleAware, AutoCl
             try {
                 task.run();
             } catch (RuntimeException | Error failure) {
-                LOG.error("member {}: {} failed", member, task, failure);
+                LOG.error("member {}: task {} failed", member, task, failure);
             }
         };
     }

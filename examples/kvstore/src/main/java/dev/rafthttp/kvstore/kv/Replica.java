@@ -29,7 +29,7 @@ public record Replica(MemberId member, long appliedIndex, NavigableMap<String, B
         try {
             sha256 = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError("every Java platform has SHA-256", impossible);
+            throw new AssertionError("SHA-256 is not available", impossible);
         }
         entries.forEach((key, value) -> {
             update(sha256, ByteString.copyFromUtf8(key));
@@ -48,7 +48,7 @@ public record Replica(MemberId member, long appliedIndex, NavigableMap<String, B
                         + first.member() + " at " + first.appliedIndex());
             }
             if (!other.entries().equals(first.entries())) {
-                addKeys(differences, first, other);
+                addKeyDifferences(differences, first, other);
             } else if (!other.digest().equals(first.digest())) {
                 differences.add("members " + first.member() + " and " + other.member()
                         + " have equal maps but different digests, " + first.digest() + " and " + other.digest());
@@ -57,18 +57,18 @@ public record Replica(MemberId member, long appliedIndex, NavigableMap<String, B
         return differences;
     }
 
-    private static void addKeys(List<String> differences, Replica first, Replica other) {
+    private static void addKeyDifferences(List<String> differences, Replica first, Replica other) {
         Set<String> keys = new TreeSet<>(first.entries().keySet());
         keys.addAll(other.entries().keySet());
         keys.removeIf(
                 key -> Objects.equals(first.entries().get(key), other.entries().get(key)));
         for (String key : keys) {
-            differences.add("key " + key + ": " + told(first, key) + " at member " + first.member() + ", "
-                    + told(other, key) + " at member " + other.member());
+            differences.add("key " + key + ": " + describeValue(first, key) + " at member " + first.member() + ", "
+                    + describeValue(other, key) + " at member " + other.member());
         }
     }
 
-    private static String told(Replica replica, String key) {
+    private static String describeValue(Replica replica, String key) {
         @Nullable ByteString value = replica.entries().get(key);
         return value == null ? "absent" : "\"" + value.toStringUtf8() + "\"";
     }

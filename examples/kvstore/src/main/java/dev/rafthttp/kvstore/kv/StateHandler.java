@@ -62,17 +62,17 @@ final class StateHandler extends Handler.Abstract {
     }
 
     private void ready(Response response, Callback callback) {
-        Optional<String> missing = missing();
-        if (missing.isPresent()) {
-            error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, missing.get());
+        Optional<String> notReadyReason = notReadyReason();
+        if (notReadyReason.isPresent()) {
+            error(response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, notReadyReason.get());
         } else {
             ok(response, callback);
         }
     }
 
-    private Optional<String> missing() {
+    private Optional<String> notReadyReason() {
         if (!node.isConnected()) {
-            return Optional.of("there is no connection to the sidecar");
+            return Optional.of("not connected to the sidecar");
         }
         return node.leader().isPresent() ? Optional.empty() : Optional.of("no leader is known");
     }
@@ -83,9 +83,9 @@ final class StateHandler extends Handler.Abstract {
         Json.respond(response, callback, HttpStatus.OK_200, json);
     }
 
-    private static void error(Response response, Callback callback, int status, String what) {
+    private static void error(Response response, Callback callback, int status, String message) {
         JsonObject json = new JsonObject();
-        json.addProperty("error", what);
+        json.addProperty("error", message);
         Json.respond(response, callback, status, json);
     }
 }

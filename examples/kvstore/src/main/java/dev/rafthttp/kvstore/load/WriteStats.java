@@ -17,7 +17,7 @@ public final class WriteStats {
 
     private static final int DIGITS = 3;
     /** Limits the output when a bug affects every write. */
-    private static final int VIOLATIONS_KEPT = 5;
+    private static final int MAX_VIOLATIONS = 5;
 
     private final LongAdder acknowledged = new LongAdder();
     private final LongAdder retries = new LongAdder();
@@ -42,10 +42,10 @@ public final class WriteStats {
     }
 
     /** Records that the store lost or changed an acknowledged write. */
-    void violated(String what) {
+    void violated(String description) {
         violationCount.increment();
-        if (violationCount.sum() <= VIOLATIONS_KEPT) {
-            violations.add(what);
+        if (violationCount.sum() <= MAX_VIOLATIONS) {
+            violations.add(description);
         }
     }
 
@@ -69,12 +69,12 @@ public final class WriteStats {
 
     /** Returns the first few violations, followed by a count of the rest. */
     public List<String> violations() {
-        List<String> told = new ArrayList<>(violations);
-        long untold = violationCount.sum() - told.size();
-        if (untold > 0) {
-            told.add("and " + untold + " times more");
+        List<String> result = new ArrayList<>(violations);
+        long omitted = violationCount.sum() - result.size();
+        if (omitted > 0) {
+            result.add("and " + omitted + " more violations");
         }
-        return told;
+        return result;
     }
 
     /** Returns the write latencies in nanoseconds. Call only once, at the end of the run. */

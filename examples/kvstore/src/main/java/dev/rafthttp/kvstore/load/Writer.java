@@ -51,8 +51,8 @@ final class Writer {
     private volatile boolean stopping;
 
     /** A pending write, tracked across retries. */
-    private record Write(String key, ByteString value, long startNanos, boolean repeated) {
-        Write again() {
+    private record Write(String key, ByteString value, long startNanos, boolean isRetry) {
+        Write asRetry() {
             return new Write(key, value, startNanos, true);
         }
     }
@@ -98,7 +98,8 @@ final class Writer {
             Optional<ByteString> expected = Optional.ofNullable(acknowledged.get(key));
             Optional<ByteString> actual = Optional.ofNullable(entries.get(key));
             if (!actual.equals(expected)) {
-                missing.add("key " + key + " has " + told(actual) + ", acknowledged was " + told(expected));
+                missing.add("lost write for key " + key + ": found " + describe(actual) + ", last acknowledged "
+                        + describe(expected));
             }
         }
         return missing;
@@ -118,7 +119,7 @@ final class Writer {
     private void attempt(Write write) {
         Optional<KvStore> store = leader.get();
         if (store.isEmpty()) {
-            later(write);
+            scheduleRetry(write);
             return;
         }
         store.get()
@@ -132,7 +133,7 @@ final class Writer {
                     return null;
                 })
                 .exceptionally(bug -> {
-                    giveUp(bug);
+                    abort(bug);
                     return null;
                 });
     }
@@ -147,32 +148,32 @@ final class Writer {
     private void failed(Write write, Throwable failure) {
         if (isTransient(failure)) {
             stats.retried();
-            later(write.again());
+            scheduleRetry(write.asRetry());
         } else {
-            giveUp(failure);
+            abort(failure);
         }
     }
 
-    private void giveUp(Throwable failure) {
+    private void abort(Throwable failure) {
         LOG.error("writer {} failed", number, failure);
         done.completeExceptionally(failure);
     }
 
-    private void later(Write write) {
+    private void scheduleRetry(Write write) {
         try {
             timer.schedule(
                     () -> attempt(write), random.nextInt(RETRY_MILLIS_MIN, RETRY_MILLIS_MAX), TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException over) {
-            done.completeExceptionally(over);
+        } catch (RejectedExecutionException e) {
+            done.completeExceptionally(e);
         }
     }
 
     private void check(Write write, Optional<ByteString> replaced) {
         Optional<ByteString> before = Optional.ofNullable(acknowledged.get(write.key));
-        boolean kept = replaced.equals(before) || (write.repeated && replaced.equals(Optional.of(write.value)));
-        if (!kept) {
-            stats.violated("key " + write.key + " had " + told(replaced) + " when " + told(Optional.of(write.value))
-                    + " was written, acknowledged was " + told(before));
+        boolean consistent = replaced.equals(before) || (write.isRetry && replaced.equals(Optional.of(write.value)));
+        if (!consistent) {
+            stats.violated("lost write for key " + write.key + ": put of " + describe(Optional.of(write.value))
+                    + " replaced " + describe(replaced) + ", last acknowledged " + describe(before));
         }
     }
 
@@ -196,7 +197,7 @@ final class Writer {
         return ByteString.copyFromUtf8(value.toString());
     }
 
-    private static String told(Optional<ByteString> value) {
-        return value.map(ByteString::toStringUtf8).orElse("nothing");
+    private static String describe(Optional<ByteString> value) {
+        return value.map(ByteString::toStringUtf8).orElse("<absent>");
     }
 }

@@ -56,16 +56,19 @@ public final class NodeCommand implements Callable<Integer> {
             description = "Cluster token. Must match the sidecar's.")
     private String clusterToken = "etcd-cluster";
 
-    @Option(names = "--node", paramLabel = "URL", description = "The sidecar's --listen-node.")
+    @Option(names = "--node", paramLabel = "URL", description = "The sidecar's --listen-node address.")
     private URI sidecar = URI.create("http://127.0.0.1:2381");
 
-    @Option(names = "--node-token-file", paramLabel = "FILE", description = "File with the sidecar's bearer token.")
+    @Option(
+            names = "--node-token-file",
+            paramLabel = "FILE",
+            description = "File containing the sidecar's bearer token.")
     private @Nullable Path tokenFile;
 
     @Option(
             names = "--node-trusted-ca-file",
             paramLabel = "FILE",
-            description = "CA certificates that verify the sidecar. Default: the JVM's.")
+            description = "CA certificates for verifying the sidecar. Default: the JVM's trust store.")
     private @Nullable Path trustedCaFile;
 
     @Option(
@@ -82,7 +85,7 @@ public final class NodeCommand implements Callable<Integer> {
             paramLabel = "NAME=URL",
             split = ",",
             required = true,
-            description = "Client URLs of all members. Followers redirect writes to the leader's.")
+            description = "Client URLs of all members. Followers redirect writes to the leader.")
     private Map<String, URI> kvUrls;
 
     public NodeCommand(StopSignal stop) {
@@ -105,13 +108,13 @@ public final class NodeCommand implements Callable<Integer> {
         Map<String, MemberId> ids = memberIds();
         MemberId self = ids.get(name);
         if (self == null) {
-            throw invalid("--name is " + name + ", expected one of " + ids.keySet());
+            throw invalid("--name " + name + " is not in --initial-cluster " + ids.keySet());
         }
         if (!kvUrls.keySet().equals(ids.keySet())) {
-            throw invalid("--kv-urls names " + kvUrls.keySet() + ", expected " + ids.keySet());
+            throw invalid("--kv-urls members " + kvUrls.keySet() + " do not match --initial-cluster " + ids.keySet());
         }
         if (!"http".equals(listenKv.getScheme()) || listenKv.getPort() < 0) {
-            throw invalid("--listen-kv is " + listenKv + ", expected http://HOST:PORT");
+            throw invalid("invalid --listen-kv " + listenKv + ": expected http://HOST:PORT");
         }
         Map<MemberId, URI> kvUrlsById = new HashMap<>();
         ids.forEach((each, id) -> kvUrlsById.put(id, kvUrls.get(each)));
@@ -135,16 +138,16 @@ public final class NodeCommand implements Callable<Integer> {
             for (String member : initialCluster) {
                 String[] nameAndUrl = member.split("=", 2);
                 if (nameAndUrl.length < 2) {
-                    throw invalid("--initial-cluster contains " + member + ", expected NAME=URL");
+                    throw invalid("invalid --initial-cluster entry " + member + ": expected NAME=URL");
                 }
                 urls.computeIfAbsent(nameAndUrl[0], any -> new ArrayList<>()).add(URI.create(nameAndUrl[1]));
             }
             urls.forEach((each, peerUrls) -> ids.put(each, ClusterIdentity.memberId(peerUrls, clusterToken)));
         } catch (IllegalArgumentException e) {
-            throw invalid("--initial-cluster: " + e.getMessage());
+            throw invalid("invalid --initial-cluster: " + e.getMessage());
         }
         if (Set.copyOf(ids.values()).size() < ids.size()) {
-            throw invalid("--initial-cluster gives two members the same URLs: " + urls);
+            throw invalid("duplicate peer URLs in --initial-cluster: " + urls);
         }
         return ids;
     }

@@ -54,7 +54,7 @@ final class NodeProcess implements AutoCloseable {
                 new KvOperations(),
                 this::fail);
         try {
-            node = new KvNode(options.group(), options.member(), disk, this::link, this::removed, new SecureRandom());
+            node = new KvNode(options.group(), options.member(), disk, this::link, this::onRemoved, new SecureRandom());
         } catch (UncheckedIOException | IllegalArgumentException e) {
             disk.close();
             throw new FatalException(String.valueOf(e.getMessage()), e);
@@ -73,7 +73,7 @@ final class NodeProcess implements AutoCloseable {
         node.start();
         server.start();
         LOG.info(
-                "member {} ({}) in cluster {}, sidecar {}, disk {}, keys at {}{}",
+                "started member {} ({}) in cluster {}: sidecar {}, data directory {}, keys at {}{}",
                 options.name(),
                 options.member(),
                 options.group().id(),
@@ -95,7 +95,7 @@ final class NodeProcess implements AutoCloseable {
     private PeerLink link(RaftCallback callback) {
         SidecarClient.Builder client = SidecarClient.builder(
                         options.sidecar(), options.member(), options.group().id(), callback)
-                .refused(this::refused)
+                .refused(this::onWrongSidecar)
                 .draining(this::sidecarDraining);
         options.tokenFile().ifPresent(client::tokenFile);
         options.trustedCaFile().ifPresent(client::trusting);
@@ -106,21 +106,21 @@ final class NodeProcess implements AutoCloseable {
         var unused = node.transferLeadership();
     }
 
-    private void refused(WrongSidecarException wrong) {
+    private void onWrongSidecar(WrongSidecarException cause) {
         fail(new FatalException(
-                wrong.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the sidecar's",
-                wrong));
+                cause.getMessage() + "; --name, --initial-cluster and --initial-cluster-token must match the sidecar's",
+                cause));
     }
 
-    private void removed(RemovedMemberException why) {
+    private void onRemoved(RemovedMemberException cause) {
         fail(new FatalException(
-                "member " + options.member() + " was removed from its cluster: " + why.getMessage(),
-                why,
+                "member " + options.member() + " was removed from its cluster: " + cause.getMessage(),
+                cause,
                 EXIT_REMOVED));
     }
 
-    private void fail(FatalException why) {
-        failure.compareAndSet(null, why);
+    private void fail(FatalException cause) {
+        failure.compareAndSet(null, cause);
         stop.raise();
     }
 

@@ -56,9 +56,9 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
         try {
             file.claim(cluster, member);
             return new SqliteDisk(file, new DiskFormat(cluster, models, operations), models, failed);
-        } catch (FatalException refused) {
+        } catch (FatalException e) {
             file.close();
-            throw refused;
+            throw e;
         }
     }
 
@@ -79,8 +79,8 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
                     format.term(term.get()),
                     chunks.isEmpty() ? null : MemberDisk.snapshot(models, chunks),
                     file.entries(format::entry)));
-        } catch (SQLException | IOException | IllegalArgumentException unreadable) {
-            throw new IOException(file + " cannot be read", unreadable);
+        } catch (SQLException | IOException | IllegalArgumentException e) {
+            throw new IOException("cannot read " + file, e);
         }
     }
 
@@ -153,14 +153,14 @@ public final class SqliteDisk implements MemberDisk, AutoCloseable {
 
     private void write(Write write) throws IOException {
         if (isBroken) {
-            throw new IOException(file + " has failed before");
+            throw new IOException("cannot write " + file + ": an earlier write failed");
         }
         try {
             write.run();
         } catch (SQLException failure) {
             isBroken = true;
-            failed.accept(new FatalException(file + " cannot be written: " + failure.getMessage(), failure));
-            throw new IOException(file + " cannot be written", failure);
+            failed.accept(new FatalException("cannot write " + file + ": " + failure.getMessage(), failure));
+            throw new IOException("cannot write " + file, failure);
         }
     }
 }

@@ -104,8 +104,7 @@ final class SqliteFile implements AutoCloseable {
                 throw failure;
             }
         } catch (IOException | SQLException failure) {
-            throw new FatalException(
-                    path + " cannot be used as this member's disk, or another process uses it: " + failure, failure);
+            throw new FatalException("cannot open database " + path + ": " + failure, failure);
         }
     }
 
@@ -148,12 +147,12 @@ final class SqliteFile implements AutoCloseable {
             }
             DiskOwner owner = DiskOwner.parseFrom(stored.get());
             if (!owner.equals(claimant)) {
-                throw new FatalException(path + " is the disk of member " + new MemberId(owner.getMember())
-                        + " in cluster " + new ClusterId(owner.getCluster()) + ": expected member " + member
+                throw new FatalException(path + " belongs to member " + new MemberId(owner.getMember())
+                        + " in cluster " + new ClusterId(owner.getCluster()) + ", not to member " + member
                         + " in cluster " + cluster);
             }
         } catch (SQLException | InvalidProtocolBufferException failure) {
-            throw new FatalException(path + " cannot be used as this member's disk: " + failure, failure);
+            throw new FatalException("cannot verify the owner of database " + path + ": " + failure, failure);
         }
     }
 
@@ -241,7 +240,7 @@ final class SqliteFile implements AutoCloseable {
         try (connection) {
             connection.rollback();
         } catch (SQLException failure) {
-            LOG.warn("{} did not close cleanly", path, failure);
+            LOG.warn("failed to close database {}", path, failure);
         }
     }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class SummaryTest {
     @Test
-    void shouldExitWithZeroWhenThereIsNoProblem() {
+    void shouldExitWithZeroWhenNoProblemsFound() {
         Summary summary = summary(List.of());
 
         assertThat(summary.exitStatus()).isZero();
@@ -24,17 +24,15 @@ class SummaryTest {
     }
 
     @Test
-    void shouldExitWithOneAndSaySoWhenThereIsAProblem() {
+    void shouldExitWithOneWhenProblemFound() {
         Summary summary = summary(List.of("key b"));
 
         assertThat(summary.exitStatus()).isEqualTo(1);
-        assertThat(printed(summary))
-                .contains("PROBLEM: key b", "NOT AS PROMISED")
-                .doesNotContain("none lost");
+        assertThat(printed(summary)).contains("PROBLEM: key b", "INCONSISTENT").doesNotContain("none lost");
     }
 
     @Test
-    void shouldCountTheRestWhenThereAreManyProblems() {
+    void shouldTruncateProblemListWhenTooLong() {
         List<String> problems =
                 IntStream.range(0, 100).mapToObj(each -> "key-" + each + ":").toList();
 

@@ -19,7 +19,7 @@ class KvOperationsTest {
     private final KvOperations operations = new KvOperations();
 
     @Test
-    void shouldGiveBackWhatWasWrittenWhenItIsRead() throws InvalidProtocolBufferException {
+    void shouldRoundTripCommandsAndChunks() throws InvalidProtocolBufferException {
         Command command = Command.newBuilder().setPut(PUT).build();
         MapChunk chunk = MapChunk.newBuilder().addEntries(PUT).build();
 
@@ -28,12 +28,12 @@ class KvOperationsTest {
     }
 
     @Test
-    void shouldWriteNothingWhenALeaderBeginsItsTerm() {
+    void shouldEncodeNewTermOperationAsEmptyPayload() {
         assertThat(operations.write(new KvStateMachine().getNewTermOperation())).isEqualTo(ByteString.EMPTY);
     }
 
     @Test
-    void shouldRefuseWhatIsOfAnotherStoreWhenItIsWritten() {
+    void shouldRejectWriteWhenTypeIsUnsupported() {
         assertThatThrownBy(() -> operations.write("text"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("java.lang.String");
@@ -43,7 +43,7 @@ class KvOperationsTest {
     }
 
     @Test
-    void shouldRefuseBytesWhenTheyAreCorrupt() {
+    void shouldRejectReadWhenBytesAreCorrupt() {
         ByteString corrupt = ByteString.copyFrom(new byte[] {(byte) 0xff});
 
         assertThatThrownBy(() -> operations.read(corrupt)).isInstanceOf(InvalidProtocolBufferException.class);

@@ -18,7 +18,7 @@ class KvStateMachineTest {
     private final KvStateMachine map = new KvStateMachine();
 
     @Test
-    void shouldReturnTheReplacedValueWhenAKeyIsPut() {
+    void shouldReturnPreviousValueWhenKeyIsOverwritten() {
         assertThat(map.runOperation(1, put("k", "one"))).isNull();
         assertThat(map.runOperation(2, put("k", "two"))).isEqualTo(ByteString.copyFromUtf8("one"));
         assertThat(map.get("k")).contains(ByteString.copyFromUtf8("two"));
@@ -26,7 +26,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void shouldChangeNothingWhenALeaderBeginsItsTerm() {
+    void shouldKeepEntriesWhenNewTermOperationIsApplied() {
         map.runOperation(1, put("k", "one"));
 
         assertThat(map.runOperation(2, map.getNewTermOperation())).isNull();
@@ -36,7 +36,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void shouldRefuseWhenAnOperationIsUnknown() {
+    void shouldRejectUnknownOperation() {
         assertThatThrownBy(() -> map.runOperation(5, "drop table"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("index 5")
@@ -44,7 +44,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void shouldHoldTheSameWhenASnapshotIsInstalled() {
+    void shouldReplaceContentsWhenSnapshotIsInstalled() {
         fill(map, 3_000, new Random(1));
         KvStateMachine other = new KvStateMachine();
         other.runOperation(1, put("not in the snapshot", "x"));
@@ -61,7 +61,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void shouldCutTheSameChunksWhenKeysCameInAnotherOrder() {
+    void shouldProduceSameChunksWhenInsertionOrderDiffers() {
         List<Command> commands = new ArrayList<>();
         for (int i = 0; i < 3_000; i++) {
             commands.add(put("key-" + i, "value-" + i));
@@ -75,7 +75,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void shouldTakeOneChunkWhenTheMapIsEmpty() {
+    void shouldProduceOneChunkWhenMapIsEmpty() {
         assertThat(chunks(map)).containsExactly(MapChunk.getDefaultInstance());
     }
 

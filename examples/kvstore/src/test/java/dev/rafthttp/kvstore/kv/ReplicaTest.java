@@ -14,7 +14,7 @@ class ReplicaTest {
     private static final Map<String, String> ENTRIES = Map.of("a", "1", "b", "2", "c", "3");
 
     @Test
-    void shouldFindNothingWhenReplicasAreEqual() {
+    void shouldReportNoDifferencesWhenReplicasAreEqual() {
         List<Replica> replicas = List.of(replica(1, 10, ENTRIES), replica(2, 10, ENTRIES), replica(3, 10, ENTRIES));
 
         assertThat(Replica.differences(replicas)).isEmpty();
@@ -22,7 +22,7 @@ class ReplicaTest {
     }
 
     @Test
-    void shouldTellBothValuesWhenOneDiffers() {
+    void shouldReportBothValuesWhenValueDiffers() {
         List<Replica> replicas = List.of(
                 replica(1, 10, ENTRIES), replica(2, 10, ENTRIES), replica(3, 10, Map.of("a", "1", "b", "9", "c", "3")));
 
@@ -34,7 +34,7 @@ class ReplicaTest {
     }
 
     @Test
-    void shouldTellWhichMemberLacksAKeyWhenOneDoes() {
+    void shouldReportMemberWhenKeyIsMissing() {
         List<Replica> replicas = List.of(replica(1, 10, ENTRIES), replica(2, 10, Map.of("a", "1", "b", "2")));
 
         assertThat(Replica.differences(replicas))
@@ -44,14 +44,14 @@ class ReplicaTest {
     }
 
     @Test
-    void shouldTellTheIndexWhenAReplicaIsBehind() {
+    void shouldReportIndexWhenReplicaLags() {
         List<Replica> replicas = List.of(replica(1, 10, ENTRIES), replica(2, 9, ENTRIES));
 
         assertThat(Replica.differences(replicas)).containsExactly("member 2 is at index 9, member 1 at 10");
     }
 
     @Test
-    void shouldTellKeysFromValuesWhenDigesting() {
+    void shouldChangeDigestWhenKeyValueBoundaryMoves() {
         assertThat(replica(1, 10, Map.of("ab", "c")).digest())
                 .isNotEqualTo(replica(1, 10, Map.of("a", "bc")).digest());
     }

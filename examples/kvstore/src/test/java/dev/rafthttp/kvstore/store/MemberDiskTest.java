@@ -39,13 +39,13 @@ abstract class MemberDiskTest {
     }
 
     @Test
-    void shouldRestoreNothingWhenTheDiskIsNew() throws IOException {
+    void shouldReturnEmptyStateWhenDiskIsNew() throws IOException {
         assertThat(disk.restore()).isEmpty();
     }
 
     @Test
-    void shouldForgetWhatWasNotFlushedWhenAMemberComesBack() throws IOException {
-        begin();
+    void shouldDiscardUnflushedWritesOnRestore() throws IOException {
+        initialize();
         disk.persistLogEntries(entries(1, 10));
         disk.flush();
         disk.truncateLogEntriesFrom(5);
@@ -54,12 +54,12 @@ abstract class MemberDiskTest {
         assertThat(restored()).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L, 10L);
 
         disk.flush();
-        assertThat(restored()).as("nothing comes later").hasSize(10);
+        assertThat(restored()).as("entries after a later flush").hasSize(10);
     }
 
     @Test
-    void shouldReplaceWhatWasTruncatedWhenEntriesAreWrittenAnew() throws IOException {
-        begin();
+    void shouldReplaceEntriesWhenAppendingAfterTruncation() throws IOException {
+        initialize();
         disk.persistLogEntries(entries(1, 10));
         disk.truncateLogEntriesFrom(4);
         disk.persistLogEntries(entries(4, 5));
@@ -69,8 +69,8 @@ abstract class MemberDiskTest {
     }
 
     @Test
-    void shouldRestoreTheNewestSnapshotThatIsWholeWhenAnotherHasBegun() throws IOException {
-        begin();
+    void shouldRestoreNewestCompleteSnapshot() throws IOException {
+        initialize();
         disk.persistSnapshotChunk(chunk(10, 0, 1));
         disk.persistSnapshotChunk(chunk(20, 1, 2));
         disk.persistSnapshotChunk(chunk(20, 0, 2));
@@ -86,8 +86,8 @@ abstract class MemberDiskTest {
     }
 
     @Test
-    void shouldKeepTheSnapshotWhenTheLogBeforeItIsTruncated() throws IOException {
-        begin();
+    void shouldKeepSnapshotWhenLogPrefixIsTruncated() throws IOException {
+        initialize();
         disk.persistLogEntries(entries(1, 30));
         disk.persistSnapshotChunk(chunk(10, 0, 1));
         disk.persistSnapshotChunk(chunk(20, 0, 1));
@@ -99,8 +99,8 @@ abstract class MemberDiskTest {
     }
 
     @Test
-    void shouldForgetASnapshotWhenItsChunksAreDeleted() throws IOException {
-        begin();
+    void shouldDiscardSnapshotWhenChunksAreDeleted() throws IOException {
+        initialize();
         disk.persistSnapshotChunk(chunk(10, 0, 2));
         disk.deleteSnapshotChunks(10, 2);
         disk.persistSnapshotChunk(chunk(10, 1, 2));
@@ -110,8 +110,8 @@ abstract class MemberDiskTest {
     }
 
     @Test
-    void shouldRestoreTheVoteAtOnceWhenItWasPersisted() throws IOException {
-        begin();
+    void shouldPersistVoteWithoutExplicitFlush() throws IOException {
+        initialize();
         disk.persistAndFlushTerm(models.createRaftTermPersistentStateBuilder()
                 .setTerm(7)
                 .setVotedFor(MEMBER)
@@ -123,7 +123,7 @@ abstract class MemberDiskTest {
         assertThat(state.getTermPersistentState().getVotedFor()).isEqualTo(MEMBER);
     }
 
-    final void begin() throws IOException {
+    final void initialize() throws IOException {
         disk.persistAndFlushLocalEndpoint(models.createRaftEndpointPersistentStateBuilder()
                 .setLocalEndpoint(MEMBER)
                 .setVoting(true)
@@ -136,8 +136,8 @@ abstract class MemberDiskTest {
     }
 
     @Test
-    void shouldForgetTheVoteWhenANewTermBegins() throws IOException {
-        begin();
+    void shouldClearVoteWhenNewTermBegins() throws IOException {
+        initialize();
         disk.persistAndFlushTerm(models.createRaftTermPersistentStateBuilder()
                 .setTerm(7)
                 .setVotedFor(MEMBER)

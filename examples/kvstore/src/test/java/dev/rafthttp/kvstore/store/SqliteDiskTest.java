@@ -40,7 +40,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldRestoreWhatWasFlushedWhenItIsOpenedAgain() throws IOException {
+    void shouldRestoreFlushedStateWhenReopened() throws IOException {
         SqliteDisk before = written();
         before.close();
 
@@ -48,42 +48,42 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldRestoreWhatWasFlushedWhenTheProcessWasKilled() throws IOException {
+    void shouldRestoreFlushedStateAfterCrash() throws IOException {
         written();
         // Simulate a crash by copying the files while the disk is still open.
-        Path left = Files.createDirectory(directory.resolve("left"));
+        Path copy = Files.createDirectory(directory.resolve("left"));
         try (Stream<Path> files = Files.list(data())) {
             for (Path file : files.toList()) {
-                Files.copy(file, left.resolve(file.getFileName()));
+                Files.copy(file, copy.resolve(file.getFileName()));
             }
         }
 
-        assertRestored(open(left));
+        assertRestored(open(copy));
     }
 
     @Test
-    void shouldSayWhoseItIsWhenItIsAnotherMembers() {
+    void shouldRejectOpenWhenDiskBelongsToAnotherMember() {
         disks.get(0).close();
 
         assertThatThrownBy(() -> open(data(), CLUSTER, new MemberId(2)))
                 .isInstanceOf(FatalException.class)
                 .hasMessageContaining(data().toString())
                 .hasMessageContaining("member 1 in cluster abc")
-                .hasMessageContaining("expected member 2 in cluster abc");
+                .hasMessageContaining("not to member 2 in cluster abc");
         assertThatThrownBy(() -> open(data(), new ClusterId(0xdef), ONE)).hasMessageContaining("in cluster def");
-        assertThat(open(data()).toString()).as("its owner still can").isNotEmpty();
+        assertThat(open(data()).toString()).as("disk reopened by its owner").isNotEmpty();
     }
 
     @Test
-    void shouldRefuseWhenAnotherHasItOpen() {
+    void shouldRejectOpenWhenDiskIsLocked() {
         assertThatThrownBy(() -> open(data()))
                 .isInstanceOf(FatalException.class)
                 .hasMessageContaining(data().toString())
-                .hasMessageContaining("another process");
+                .hasMessageContaining("database is locked");
     }
 
     @Test
-    void shouldNameTheFolderWhenItCannotBeMade() throws IOException {
+    void shouldReportPathWhenDirectoryCannotBeCreated() throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
 
         assertThatThrownBy(() -> open(file.resolve("data")))
@@ -92,7 +92,7 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldSaySoWhenTheFileIsNoDatabase() throws IOException {
+    void shouldRejectOpenWhenFileIsNotDatabase() throws IOException {
         Path other = Files.createDirectory(directory.resolve("other"));
         Files.writeString(other.resolve("raft.db"), "not a database, and long enough to be read as one".repeat(10));
 
@@ -100,19 +100,19 @@ class SqliteDiskTest extends MemberDiskTest {
     }
 
     @Test
-    void shouldTakeNothingMoreWhenAWriteHasFailed() throws IOException {
+    void shouldRejectWritesAfterWriteFailure() throws IOException {
         SqliteDisk disk = written();
         disk.close();
 
         assertThatThrownBy(() -> disk.persistLogEntries(entries(6, 6))).isInstanceOf(IOException.class);
-        assertThatThrownBy(disk::flush).isInstanceOf(IOException.class).hasMessageContaining("has failed before");
+        assertThatThrownBy(disk::flush).isInstanceOf(IOException.class).hasMessageContaining("an earlier write failed");
         assertThat(failures)
                 .singleElement()
-                .satisfies(failure -> assertThat(failure).hasMessageContaining("cannot be written"));
+                .satisfies(failure -> assertThat(failure).hasMessageContaining("cannot write"));
     }
 
     private SqliteDisk written() throws IOException {
-        begin();
+        initialize();
         SqliteDisk disk = disks.get(0);
         disk.persistLogEntries(entries(1, 5));
         disk.persistSnapshotChunk(chunk(2, 0, 1));

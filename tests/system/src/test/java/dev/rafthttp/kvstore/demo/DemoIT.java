@@ -34,8 +34,8 @@ class DemoIT {
 
         assertThat(status).as(text()).isZero();
         assertThat(text())
-                .containsPattern("member \\d, the leader, is killed")
-                .containsPattern("member \\d has installed a snapshot")
+                .containsPattern("killed member \\d \\(the leader\\)")
+                .containsPattern("member \\d installed a snapshot")
                 .contains("3, equal: 4,096 keys", "none lost");
         assertTransportsAreClosed();
     }
@@ -57,7 +57,7 @@ class DemoIT {
         CompletableFuture<Integer> status = CompletableFuture.supplyAsync(demo(true)::run);
         await().atMost(TIMEOUT).until(() -> text().contains("keep running"));
         Matcher served =
-                Pattern.compile("keys of member \\d at (http\\S+)\\{key}").matcher(text());
+                Pattern.compile("member \\d serves keys at (http\\S+)\\{key}").matcher(text());
 
         int members = 0;
         while (served.find()) {

@@ -203,7 +203,7 @@ class KvServerIT {
 
             assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .startsWith("HTTP/1.1 413 ")
-                    .endsWith("a value has at most 1048576 bytes\n");
+                    .endsWith("value exceeds the limit of 1048576 bytes\n");
         }
     }
 
@@ -227,7 +227,7 @@ class KvServerIT {
         MemberId killed = leadingNode().id();
 
         cluster.kill(killed);
-        cluster.bringBack(killed);
+        cluster.restart(killed);
 
         await().untilAsserted(() -> assertThat(get(address, "key").body()).isEqualTo("value"));
     }

@@ -76,7 +76,7 @@ class WriterTest {
 
         run(2 * Writer.KEYS);
 
-        assertThat(stats.violations()).singleElement().asString().contains("key writer-7/2", "had nothing");
+        assertThat(stats.violations()).singleElement().asString().contains("key writer-7/2", "replaced <absent>");
     }
 
     @Test
@@ -88,7 +88,7 @@ class WriterTest {
 
         assertThat(writer.missingFrom(entries))
                 .hasSize(2)
-                .anySatisfy(missing -> assertThat(missing).contains("writer-7/5", "nothing"))
+                .anySatisfy(missing -> assertThat(missing).contains("writer-7/5", "<absent>"))
                 .anySatisfy(missing -> assertThat(missing).contains("writer-7/6", "older"));
     }
 

@@ -209,7 +209,7 @@ class NodeProcessIT {
         assertThat(get(leader, "/healthz").statusCode()).isEqualTo(200);
         await().atMost(LIMIT)
                 .untilAsserted(
-                        () -> assertThat(get(leader, "/readyz").body()).contains("no connection to the sidecar"));
+                        () -> assertThat(get(leader, "/readyz").body()).contains("not connected to the sidecar"));
 
         startSidecar(leader);
 

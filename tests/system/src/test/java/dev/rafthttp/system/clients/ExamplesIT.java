@@ -183,12 +183,12 @@ class ExamplesIT extends SidecarFixture {
                 .until(() -> read(output("beating")).lines().anyMatch(line -> line.startsWith("run ")));
 
         killed.close();
-        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("beat: "));
+        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("failed to send heartbeats: "));
         sidecar();
 
         awaitResponses("beating", 3);
         assertThat(beating.isAlive()).isTrue();
-        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("the sidecar was started again"));
+        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("sidecar restarted"));
     }
 
     @ParameterizedTest
