@@ -9,7 +9,9 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code bin/rafthttp-conformance} runs in JUnit's console launcher. System properties configure it. */
+/**
+ * Entry point that {@code bin/rafthttp-conformance} runs in JUnit's console launcher. Configured by system properties.
+ */
 final class Conformance {
     @TestFactory
     Stream<DynamicTest> cases(@TempDir Path directory) throws IOException, InterruptedException {

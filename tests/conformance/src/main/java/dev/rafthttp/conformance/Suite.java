@@ -28,12 +28,13 @@ final class Suite {
     }
 
     /**
-     * Starts an implementation. Closing the stream, as JUnit does, stops it.
+     * Starts an implementation and returns the selected cases. Closing the stream, as JUnit does, stops the
+     * implementation.
      *
-     * @param command starts the implementation; see {@link Fixture} for its placeholders
-     * @param cases a regular expression for the beginning of the IDs to run
-     * @param timeoutFactor multiplies every timeout; above 1, a failed case also gets a second attempt
-     * @param directory for the implementation's data and output
+     * @param command the command line of the implementation; see {@link Fixture} for the placeholders
+     * @param cases a regular expression that selects cases by ID prefix
+     * @param timeoutFactor the multiplier for all timeouts; if greater than 1, failed cases are retried once
+     * @param directory the directory for the implementation's data and output
      */
     static Stream<DynamicTest> start(
             List<String> command, Dialect dialect, String cases, int timeoutFactor, Path directory)
@@ -56,7 +57,7 @@ final class Suite {
         subject.forget();
         Optional<Exception> failure = attempt(test);
         if (failure.isPresent() && retry && subject.isAlive()) {
-            // If the machine has stalled the suite for 1.5 s, the suite itself has broken a rule.
+            // On a loaded machine, a 1.5 s stall makes the suite itself violate the protocol.
             subject.settle();
             failure = attempt(test);
         }
@@ -84,7 +85,7 @@ final class Suite {
         }
     }
 
-    /** A message can be megabytes long. */
+    /** Returns the failure message, truncated because it can be megabytes long. */
     private static String describe(Exception failure) {
         return failure.getMessage() == null ? "the connection ended" : "%.400s".formatted(failure.getMessage());
     }

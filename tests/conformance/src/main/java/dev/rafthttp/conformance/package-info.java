@@ -1,4 +1,4 @@
-/** Tests any implementation of etcd's peer protocol, rule by rule, as JUnit dynamic tests. */
+/** A conformance suite for implementations of etcd's peer protocol, run as JUnit dynamic tests. */
 @NullMarked
 package dev.rafthttp.conformance;
 

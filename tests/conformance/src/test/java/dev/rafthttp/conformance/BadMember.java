@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** An implementation that responds to each probe, takes every request for granted, and ends when it is asked for its members. */
+/** A nonconforming implementation that responds 200 to every request and crashes on {@code /members}. */
 final class BadMember {
     private BadMember() {}
 

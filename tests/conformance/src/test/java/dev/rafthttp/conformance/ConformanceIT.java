@@ -15,7 +15,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.opentest4j.TestAbortedException;
 
-/** The sidecar and the relay pass every case that applies to them. */
+/** Runs the conformance suite against the sidecar and the relay. */
 class ConformanceIT {
     private static final int TIMEOUT_FACTOR = 10;
 
@@ -62,7 +62,7 @@ class ConformanceIT {
                 "--state-dir={dir}/state");
     }
 
-    /** Runs the suite. It is a failure to skip a required case, or any case for lack of an optional feature. */
+    /** Runs the suite. Fails if a required case is skipped or an optional feature is unsupported. */
     private Stream<DynamicTest> run(Dialect dialect, Set<String> required, String... args) throws Exception {
         return Suite.start(Jvm.rafthttp(List.of(args)).words(), dialect, "", TIMEOUT_FACTOR, directory)
                 .map(test -> dynamicTest(test.getDisplayName(), () -> {

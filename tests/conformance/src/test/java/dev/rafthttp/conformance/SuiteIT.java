@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The suite detects an implementation that breaks the rules. */
+/** Verifies that the suite detects a nonconforming implementation. */
 class SuiteIT {
     @TempDir
     private Path directory;

@@ -11,16 +11,16 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 
-/** The return path of the push dialect's streams: how many messages have been delivered. */
+/** Test cases for acknowledgements on push streams. */
 final class Acknowledgements {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
 
-    /** After this time without an acknowledgement, the sender reports the receiver as unreachable. */
+    /** The sender reports the receiver as unreachable if no acknowledgement arrives within this timeout. */
     static final Duration DEAD = Duration.ofMillis(1_500);
 
     private static final int SOME = 100;
 
-    /** More than a receiver keeps for a Raft that does not take them. */
+    /** Exceeds the number of messages that a receiver buffers while Raft is blocked. */
     static final int MANY = 20_000;
 
     private Acknowledgements() {}
@@ -90,7 +90,7 @@ final class Acknowledgements {
         }
     }
 
-    /** Reads acknowledgements for 3 s, in which the stream is kept alive. */
+    /** Reads acknowledgements for 3 s while keeping the stream alive. */
     private static void expectAlive(Subject subject, PushedFeed feed, long atMost)
             throws IOException, BrokenRuleException {
         long end = System.nanoTime() + 2 * DEAD.toNanos();

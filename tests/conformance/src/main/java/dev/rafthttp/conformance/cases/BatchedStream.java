@@ -7,7 +7,7 @@ import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.util.UUID;
 
-/** A stream that the suite sends as batches, each on a connection of its own. Not for several threads. */
+/** Sends a stream as a series of batches, using a new connection for each batch. Not thread-safe. */
 final class BatchedStream {
     static final String NAME = "X-Rafthttp-Stream";
     static final String OFFSET = "X-Rafthttp-Offset";
@@ -18,7 +18,6 @@ final class BatchedStream {
     private final String name = UUID.randomUUID().toString();
     private long offset;
 
-    /** Sends nothing yet. */
     BatchedStream(Subject subject, StreamKind kind) {
         this.subject = subject;
         this.path = "/raft/stream/batch/" + (kind == StreamKind.MSGAPP ? "msgappv2" : "message");
@@ -33,7 +32,7 @@ final class BatchedStream {
         return stream;
     }
 
-    /** Expects 204 with an acknowledgement. */
+    /** Asserts that the response is a 204 with the given acknowledgement. */
     static void expectAck(Response response, String numbers) throws BrokenRuleException {
         Checks.expect(response, 204, "");
         String ack = response.headers().field("x-rafthttp-ack");
@@ -61,12 +60,12 @@ final class BatchedStream {
                 .with(OFFSET, Long.toString(position));
     }
 
-    /** Sends a batch, right or wrong, and leaves the offset as it is. */
+    /** Sends a possibly invalid batch without advancing the offset. */
     Response ask(Request request, byte[] body) throws IOException {
         return subject.ask(request.with(Request.LENGTH, Integer.toString(body.length)), body);
     }
 
-    /** Sends the next bytes, and returns the response, which is 202 or 204. */
+    /** Sends the next batch and asserts that the status is 202 or 204. */
     Response offer(byte[] body) throws IOException, BrokenRuleException {
         Response response = ask(next(), body);
         if (response.status() != 202) {
@@ -76,7 +75,7 @@ final class BatchedStream {
         return response;
     }
 
-    /** Sends the next bytes, and then empty batches until Raft has taken all. */
+    /** Sends the next batch, then polls with empty batches until Raft has accepted all messages. */
     Response send(byte[] body) throws IOException, BrokenRuleException {
         long end = System.nanoTime() + 10 * subject.limit(Acknowledgements.DEAD).toNanos();
         Response response = offer(body);
@@ -87,7 +86,7 @@ final class BatchedStream {
         return response;
     }
 
-    /** Sends the stream again from an earlier offset. The bytes must reach at least to its end. */
+    /** Resends from an earlier offset. The body must extend at least to the current end of the stream. */
     Response resend(long from, byte[] body) throws IOException, BrokenRuleException {
         offset = from;
         return send(body);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** Streams of the push dialect that go as a series of finite requests. */
+/** Test cases for push streams that are sent as a series of finite requests. */
 final class Batches {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
     private static final int LIMIT = 512 << 10;
@@ -25,7 +25,7 @@ final class Batches {
 
     private Batches() {}
 
-    /** What a case does with a stream that has been opened. */
+    /** The body of a test case that needs an open stream. */
     private interface Step {
         void run(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException, InterruptedException;
     }
@@ -186,7 +186,7 @@ final class Batches {
         return Checks.marked(subject, MESSAGE, subject.nextMark());
     }
 
-    /** Sends a message, and expects that it is the stream's first, and that Raft gets nothing before it. */
+    /** Sends a message and asserts that it is the first one delivered on the stream. */
     private static void expectFirstMessage(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
@@ -271,7 +271,7 @@ final class Batches {
     private static void largest(Subject subject, BatchedStream stream)
             throws IOException, BrokenRuleException, InterruptedException {
         long mark = subject.nextMark();
-        // The rest of the batch is the beginning of a frame that never ends.
+        // Pad the batch with the start of a frame that is never completed.
         byte[] frames = Frames.join(
                 Checks.marked(subject, MESSAGE, mark),
                 Frames.message(subject.app(1)

@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
 
-/** The extensions that wrap frames into blocks: checksums and compression. */
+/** Test cases for the checksum and compression extensions, which wrap frames in blocks. */
 final class BlockStreams {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
     private static final Set<String> CRC32C = Set.of("crc32c");
     private static final Set<String> ZSTD = Set.of("zstd");
     private static final Set<String> BOTH = Set.of("crc32c", "zstd");
 
-    /** Makes blocks of a frame. */
+    /** Encodes a frame as one or more blocks. */
     private interface Wrapping extends BiFunction<Blocks, byte[], byte[]> {}
 
     private BlockStreams() {}

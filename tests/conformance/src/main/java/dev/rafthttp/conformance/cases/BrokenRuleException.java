@@ -1,6 +1,6 @@
 package dev.rafthttp.conformance.cases;
 
-/** The implementation did something else than the rule demands. The message says what. */
+/** Thrown when the implementation violates a protocol rule. The message describes the observed behavior. */
 public final class BrokenRuleException extends Exception {
     BrokenRuleException(String happened) {
         super(happened);

@@ -17,7 +17,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.StreamSupport;
 
-/** The body of one stream that etcd wrote, and the messages that it was given to write. */
+/** A stream body captured from etcd, together with the messages that it encodes. */
 final class Capture {
 
     private final byte[] bytes;
@@ -28,7 +28,7 @@ final class Capture {
         this.json = json;
     }
 
-    /** The versions of etcd that wrote captures. */
+    /** The etcd versions for which captures exist. */
     enum Version {
         V3_4("3.4", "3.4.23", "golden"),
         V3_6("3.6", "3.6.16", "golden-3.6"),
@@ -76,7 +76,7 @@ final class Capture {
         return json.get("stream").getAsString().equals("msgapp") ? StreamKind.MSGAPP : StreamKind.MESSAGE;
     }
 
-    /** The values of the messages that Raft gets. */
+    /** Returns the text form of each message that must be delivered to Raft. */
     List<String> values() {
         return StreamSupport.stream(json.getAsJsonArray("messages").spliterator(), false)
                 .map(JsonElement::getAsJsonObject)

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What etcd's own transport wrote, given to the implementation. */
+/** Test cases that replay streams captured from etcd's transport. */
 final class Captures {
     private static final List<String> STREAMS = List.of(
             "message-all-types",
@@ -48,7 +48,7 @@ final class Captures {
             long mark = subject.nextMark();
             feed.write(Checks.marked(subject, kind, mark));
             List<Taken> taken = subject.takenBefore(mark, feed);
-            // Proposals may be late.
+            // Proposals may be delivered late.
             while (taken.size() < expected.size()) {
                 taken.add(subject.nextTaken());
             }
@@ -56,7 +56,7 @@ final class Captures {
         }
     }
 
-    /** In the same order, except that proposals may be passed by other messages. */
+    /** Compares the messages in order, but allows other messages to overtake proposals. */
     private static void expectEqual(List<String> expected, List<String> taken) throws BrokenRuleException {
         for (boolean isProposal : new boolean[] {false, true}) {
             List<String> wanted = only(expected, isProposal);

@@ -7,27 +7,27 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One rule of the protocol, tried once.
+ * A test case for one protocol rule.
  *
- * @param id {@code group.case}; it never changes
- * @param section of the specification, which has the rule
- * @param rule of the protocol, in a sentence
- * @param sent what the suite does
- * @param expected what must happen
- * @param script does it
- * @param needs what the implementation must have; otherwise the case is not run
+ * @param id the stable identifier, in the form {@code group.case}
+ * @param section the section of the specification that defines the rule
+ * @param rule a one-sentence statement of the rule
+ * @param sent a description of the input
+ * @param expected a description of the required behavior
+ * @param script the test body
+ * @param needs the preconditions; the case is skipped unless all are met
  */
 public record Case(
         String id, Section section, String rule, String sent, String expected, Script script, List<Need> needs) {
-    /** Does what a case is about, and checks what happens. */
+    /** The body of a test case. */
     @FunctionalInterface
     public interface Script {
         /**
-         * Runs.
+         * Sends the input and verifies the implementation's behavior.
          *
-         * @throws BrokenRuleException if it is not what must happen
-         * @throws NotOfferedException if the case is about an optional part that the implementation lacks
-         * @throws IOException if the implementation closes a connection that it must not, or does not respond
+         * @throws BrokenRuleException if the implementation violates the rule
+         * @throws NotOfferedException if the case tests an optional feature that the implementation lacks
+         * @throws IOException if the implementation closes a connection unexpectedly or does not respond
          */
         void run(Subject subject) throws BrokenRuleException, IOException, InterruptedException;
     }
@@ -37,7 +37,7 @@ public record Case(
         return new Case(id, section, rule, sent, expected, script, Arrays.asList(needs));
     }
 
-    /** Why the case cannot be run with an implementation; empty if it can. */
+    /** Returns the reason to skip this case, or empty if the implementation meets all preconditions. */
     public Optional<String> hindrance(Subject subject) {
         return needs.stream()
                 .filter(need -> !need.isMet(subject))

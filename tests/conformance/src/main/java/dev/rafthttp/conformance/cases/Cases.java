@@ -3,7 +3,7 @@ package dev.rafthttp.conformance.cases;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** All cases, in the order in which they are run. */
+/** Lists all test cases in execution order. */
 public final class Cases {
     private Cases() {}
 
@@ -25,7 +25,7 @@ public final class Cases {
                         Echoes.all(),
                         Captures.all(),
                         Sending.all(),
-                        // Last, because a removal cannot be undone.
+                        // Must run last because removing a member is irreversible.
                         Removal.all())
                 .flatMap(List::stream)
                 .toList();

@@ -15,20 +15,20 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 
-/** Scripts that many cases share. */
+/** Scripts and assertions shared by the test cases. */
 final class Checks {
     static final byte[] NOTHING = new byte[0];
 
-    /** Within this time a stream that cannot go on must be closed. */
+    /** Time allowed for the implementation to close a corrupt stream. */
     private static final Duration PROMPTLY = Duration.ofSeconds(3);
 
-    /** The bytes to send, which depend on the members' IDs. */
+    /** Builds the bytes to send from the subject's member IDs. */
     @FunctionalInterface
     interface Bytes extends Function<Subject, byte[]> {}
 
     private Checks() {}
 
-    /** Sends a request, and expects a status and a body that begins with these words. */
+    /** Returns a script that sends a request and verifies the response status and body prefix. */
     static Script responds(Function<Subject, Request> request, Bytes body, int status, String words) {
         return subject -> {
             byte[] bytes = body.apply(subject);
@@ -46,14 +46,14 @@ final class Checks {
         }
     }
 
-    /** A message with a mark, as a frame of a stream. */
+    /** Returns a frame whose message carries the given mark. */
     static byte[] marked(Subject subject, StreamKind kind, long mark) {
         return kind == StreamKind.MSGAPP
                 ? Frames.msgApp(subject.app(mark).bytes())
                 : Frames.message(subject.heartbeat(mark).bytes());
     }
 
-    /** A frame of the message stream whose message is to another member, and must be refused. */
+    /** Returns a message frame that is addressed to the wrong member and must be rejected. */
     static byte[] misaddressed(Subject subject) {
         return Frames.message(RaftMessage.of(
                         MessageType.MsgHeartbeat,
@@ -62,14 +62,14 @@ final class Checks {
                 .bytes());
     }
 
-    /** Skips the case if the implementation does not know the path of an optional part. */
+    /** Skips the case if the response shows that an optional endpoint is not implemented. */
     static void requireOffered(Response response, String part) {
         if (response.status() == 404 && response.text().equals("invalid path")) {
             throw new NotOfferedException(part);
         }
     }
 
-    /** Sends frames that Raft must not get, and expects that the stream goes on. */
+    /** Returns a script that verifies that the frames are discarded and the stream remains usable. */
     static Script goesOn(StreamKind kind, Bytes frames) {
         return subject -> {
             try (Feed feed = subject.feed(kind)) {
@@ -79,7 +79,7 @@ final class Checks {
         };
     }
 
-    /** Sends a message by a stream, and expects that Raft gets exactly that. */
+    /** Returns a script that verifies that a streamed message is delivered to Raft unchanged. */
     static Script delivers(StreamKind kind, Function<Subject, RaftMessage> message) {
         return subject -> {
             byte[] bytes = message.apply(subject).bytes();
@@ -91,7 +91,7 @@ final class Checks {
                 if (!subject.raft().showsMessages()) {
                     return;
                 }
-                // A proposal may wait for others, and be passed by what is sent after it.
+                // Proposals may be queued, so later messages can overtake them.
                 expectOnly(bytes, before.isEmpty() ? List.of(subject.nextTaken()) : before);
             }
         };
@@ -104,7 +104,7 @@ final class Checks {
         }
     }
 
-    /** Sends frames that cannot be understood, and expects that the stream is closed and the next one works. */
+    /** Returns a script that verifies that corrupt frames close the stream and that a new stream works. */
     static Script ends(StreamKind kind, Bytes frames) {
         return subject -> {
             try (Feed feed = subject.feed(kind)) {
@@ -125,13 +125,13 @@ final class Checks {
         try {
             feed.write(bytes);
         } catch (IOException ended) {
-            // The implementation has closed the stream before it has read all bytes.
+            // The implementation closed the stream before reading all bytes.
             return true;
         }
         return feed.endsWithin(limit);
     }
 
-    /** Opens a stream and expects that what is sent by it arrives, and nothing that was sent before. */
+    /** Asserts that a new stream works and that no earlier message is delivered. */
     static void expectNewStream(Subject subject, StreamKind kind)
             throws BrokenRuleException, IOException, InterruptedException {
         try (Feed next = subject.feed(kind)) {
@@ -139,7 +139,7 @@ final class Checks {
         }
     }
 
-    /** Sends a mark, and expects that nothing is delivered before it. */
+    /** Sends a marked message and asserts that it is the next one delivered. */
     static void expectNothingBefore(Subject subject, Feed feed, StreamKind kind)
             throws BrokenRuleException, IOException, InterruptedException {
         long mark = subject.nextMark();

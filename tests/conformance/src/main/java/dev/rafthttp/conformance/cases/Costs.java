@@ -8,13 +8,13 @@ import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** Frames that cost more than their bytes. */
+/** Helpers for testing frames that are disproportionately expensive to decode. */
 final class Costs {
     private static final int PIECE = 1 << 20;
 
     private Costs() {}
 
-    /** Many small fields, of which a decoder may make many objects. */
+    /** Returns many small unknown fields, each of which may cause a decoder to allocate an object. */
     static byte[] unknownFields(int bytes) {
         byte[] one = RaftMessage.unknownField(1);
         byte[] all = new byte[bytes / one.length * one.length];
@@ -24,7 +24,7 @@ final class Costs {
         return all;
     }
 
-    /** Sends a frame, and expects that messages on the other stream arrive. */
+    /** Returns a script that sends the frame and verifies that the other stream still delivers messages. */
     static Script of(StreamKind kind, Bytes frame) {
         StreamKind other = kind == StreamKind.MSGAPP ? StreamKind.MESSAGE : StreamKind.MSGAPP;
         return subject -> {
@@ -45,7 +45,7 @@ final class Costs {
                 feed.write(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + PIECE)));
             }
         } catch (IOException closed) {
-            // The implementation may close the stream before it has read the whole frame.
+            // The implementation may close the stream before reading the whole frame.
         }
     }
 }

@@ -13,7 +13,7 @@ import java.io.InputStream;
 import java.net.SocketException;
 import java.util.List;
 
-/** The echo, by which a writer tries whether a stream would pass. */
+/** Test cases for the echo endpoint, which writers use to check that the network path supports streaming. */
 final class Echoes {
     private static final int LIMIT = 16;
 
@@ -62,7 +62,7 @@ final class Echoes {
                 .with(Request.ENCODING, "chunked");
     }
 
-    /** Begins an echo, and lets as many bytes return as it may. Returns the rest of the response. */
+    /** Starts an echo request, exchanges the maximum number of bytes, and returns the remaining response body. */
     private static InputStream echo(Subject subject, HttpConnection connection)
             throws IOException, BrokenRuleException {
         connection.send(request(subject));
@@ -106,7 +106,7 @@ final class Echoes {
             try {
                 throw new BrokenRuleException(rest.read() < 0 ? "the response ended properly" : "it returned");
             } catch (EOFException | SocketException cut) {
-                // The connection was closed, as it must be.
+                // Expected: the implementation closed the connection.
             }
         }
     }

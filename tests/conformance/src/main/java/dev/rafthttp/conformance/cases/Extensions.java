@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** How the extensions of a push stream are negotiated, and the extensions {@code full-acks} and {@code quiet}. */
+/** Test cases for extension negotiation and for the {@code full-acks} and {@code quiet} extensions. */
 final class Extensions {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
     private static final String FULL_ACKS = "full-acks";
@@ -79,7 +79,7 @@ final class Extensions {
         return subject.push(MESSAGE).with(Request.EXTENSIONS, extensions);
     }
 
-    /** The extensions that a response names. */
+    /** Returns the extensions listed in the response headers. */
     static Set<String> inUse(Headers response) {
         return Arrays.stream(response.field("x-rafthttp-extensions").split(","))
                 .map(token -> token.strip().toLowerCase(Locale.ROOT))
@@ -99,7 +99,7 @@ final class Extensions {
             expectInUse(feed.response(), Set.of());
             Checks.expectNothingBefore(subject, feed, MESSAGE);
             Acknowledgements.expectCount(subject, feed, 1);
-            // In an acknowledgement of 24 bytes, the next number would be that of the refused messages.
+            // If the acknowledgement were 24 bytes long, the next value would be the rejected message count.
             feed.write(MESSAGE.linkHeartbeat());
             long next = feed.acknowledged(subject.limit(Acknowledgements.DEAD));
             if (next != 1) {
@@ -108,7 +108,7 @@ final class Extensions {
         }
     }
 
-    /** Opens a stream with all these extensions, or skips the case. */
+    /** Opens a stream with the given extensions. Skips the case unless the implementation accepts all of them. */
     static PushedFeed open(Subject subject, StreamKind kind, Set<String> tokens) throws IOException {
         String offered = tokens.stream().sorted().collect(Collectors.joining(", "));
         PushedFeed feed = subject.pushedFeed(kind, subject.push(kind).with(Request.EXTENSIONS, offered));
@@ -177,7 +177,7 @@ final class Extensions {
         }
     }
 
-    /** Reads up to the acknowledgement that responds to a link heartbeat, and checks all of its numbers. */
+    /** Reads until the given link heartbeat is acknowledged, then verifies all counters. */
     private static void expectAck(Subject subject, PushedFeed feed, long delivered, long refused, long heartbeat)
             throws IOException, BrokenRuleException {
         long end = System.nanoTime() + 2 * subject.limit(Acknowledgements.DEAD).toNanos();

@@ -14,12 +14,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 
-/** The extension {@code groups}. */
+/** Test cases for the {@code groups} extension. */
 final class Groups {
     private static final Set<String> TOKENS = Set.of("full-acks", "groups");
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
 
-    /** Replica IDs, which are no member's. */
+    /** Replica IDs, chosen to differ from all member IDs. */
     private static final long FROM = 101;
 
     private static final long TO = 102;
@@ -119,7 +119,7 @@ final class Groups {
                 .index(10);
     }
 
-    /** Reads up to the acknowledgement of so many messages. None may list a group as dropped. */
+    /** Reads until the given number of messages is acknowledged. Fails if a group is reported as dropped. */
     private static void expectAcknowledged(Subject subject, PushedFeed feed, long delivered)
             throws IOException, BrokenRuleException {
         Duration limit = subject.limit(Acknowledgements.DEAD);

@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** Frames of the message stream, good and bad, and messages that Raft may not get. */
+/** Test cases for framing and message validation on the message stream. */
 final class MessageFrames {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
     private static final String STAYS = "Raft does not get it, and the stream goes on";
@@ -172,7 +172,7 @@ final class MessageFrames {
                         Checks.delivers(MESSAGE, subject -> message(subject, type)));
     }
 
-    /** Of an old term, so that a real Raft ignores most of them. */
+    /** Returns a message with a stale term, so that a real Raft node ignores most message types. */
     private static RaftMessage message(Subject subject, MessageType type) {
         RaftMessage message = RaftMessage.of(
                         type, subject.ids().peer(), subject.ids().member())

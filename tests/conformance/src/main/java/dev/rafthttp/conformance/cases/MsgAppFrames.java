@@ -11,14 +11,14 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 
-/** Frames of the msgapp stream, good and bad. */
+/** Test cases for framing and message validation on the msgapp stream. */
 final class MsgAppFrames {
     private static final StreamKind MSGAPP = StreamKind.MSGAPP;
     private static final byte[] DATA = {1, 2, 3};
     private static final long FAR = 1L << 63;
     private static final long LIMIT = 512L << 20;
 
-    /** Of a cluster of three that has just been founded, a log has three entries of term 1. */
+    /** The log of a new three-member cluster contains three entries at term 1. */
     private static final long FIRST_INDEX = 3;
 
     private static final String LENGTHS =
@@ -267,7 +267,7 @@ final class MsgAppFrames {
                 Frames.msgApp(expected(subject, 7, 10, 9).entry(entry(11)).bytes());
         byte[] entries = Frames.appEntries(List.of(entry(1), entry(2)), 5);
         int entry = entry(1).length;
-        // Within and after the type, a length, a count, an entry, and the commit.
+        // Truncate inside and after each field: type, length, count, entry and commit index.
         int[] ofWhole = {1, 5, 9, whole.length - 1};
         int[] ofEntries = {5, 9, 13, 17, 17 + entry, entries.length - 8, entries.length - 1};
         for (int length : ofWhole) {

@@ -4,7 +4,7 @@ import dev.rafthttp.conformance.member.Dialect;
 import dev.rafthttp.conformance.member.NodeRaft;
 import dev.rafthttp.conformance.member.Subject;
 
-/** What a case needs of an implementation, and is not run without. */
+/** A precondition that the implementation must meet for a case to run. */
 public enum Need {
     PUSH("speaks etcd's dialect"),
     ETCD("speaks the push dialect"),
@@ -33,7 +33,7 @@ public enum Need {
         };
     }
 
-    /** Why a case is not run. */
+    /** Returns the reason to report when a case is skipped. */
     public String otherwise() {
         return otherwise;
     }

@@ -12,13 +12,13 @@ import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** What a member tells its peers about itself. */
+/** Test cases for the probing, version and membership endpoints. */
 final class OwnResponses {
     private static final Pattern VERSION = Pattern.compile("[0-9]+\\.[0-9]+\\.[0-9]+.*");
 
     private OwnResponses() {}
 
-    /** Checks a document. */
+    /** Validates a JSON response body. */
     private interface DocumentCheck {
         boolean isRight(JsonElement document, Subject subject);
     }

@@ -12,7 +12,7 @@ import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.List;
 
-/** Messages that come one by one, by {@code POST /raft}. */
+/** Test cases for single messages sent with {@code POST /raft}. */
 final class Posts {
     private static final String RULES = "A message of a wrong member or type is refused, and never given to Raft.";
 

@@ -11,7 +11,7 @@ import dev.rafthttp.raftpb.MessageType;
 import java.util.List;
 import java.util.function.Function;
 
-/** What a member is told after it has been removed from the cluster. */
+/** Test cases for requests from a removed member. */
 final class Removal {
     private static final String RULE = "A removed member is told so, and must stop.";
 
@@ -40,7 +40,7 @@ final class Removal {
     private static Script removed(Function<Subject, Request> request, Bytes body, int status, String words) {
         Script asked = Checks.responds(request, body, status, words);
         return subject -> {
-            // Again, if the case before has ended the process.
+            // Repeat the removal in case the previous case crashed the process.
             subject.raft().removeOther(subject.nextTerm());
             asked.run(subject);
         };

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** Headers of requests for streams and of posts: who may speak to whom. */
+/** Test cases for request header validation on the stream, pipeline and snapshot endpoints. */
 final class RequestHeaders {
     private static final String INCOMPATIBLE = "incompatible version";
     private static final String OTHER_CLUSTER = "cluster ID mismatch";
@@ -32,7 +32,7 @@ final class RequestHeaders {
         return all;
     }
 
-    /** A good request for a stream, in the dialect of the implementation. */
+    /** Returns a valid stream request in the implementation's dialect. */
     static Request stream(Subject subject) {
         return subject.dialect() == Dialect.PUSH ? subject.push(StreamKind.MESSAGE) : subject.pull(StreamKind.MESSAGE);
     }
@@ -114,7 +114,7 @@ final class RequestHeaders {
                         "a request for a stream from a member that is not known",
                         "404 `error sender not found`",
                         Checks.responds(
-                                // With URLs, the sender may be accepted as a remote.
+                                // If the request included URLs, the sender could be accepted as a remote.
                                 subject -> from(subject, "abc123").without("X-PeerURLs"),
                                 ignored -> Checks.NOTHING,
                                 404,

@@ -26,7 +26,7 @@ public enum Section {
         this.heading = heading;
     }
 
-    /** The number and the title, as in the specification. */
+    /** Returns the section number and title as they appear in the specification. */
     public String heading() {
         return heading;
     }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** What the implementation itself sends to its peers. */
+/** Test cases for the implementation's outbound requests and messages. */
 final class Sending {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final Pattern VERSION = Pattern.compile("[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.-]+)?");
@@ -81,7 +81,7 @@ final class Sending {
             throws IOException, BrokenRuleException, InterruptedException {
         subject.peer().announceNext("x");
         try (Feed current = subject.feed(StreamKind.MESSAGE)) {
-            // Closed, so that the implementation asks for the next one.
+            // Closing this stream makes the implementation dial a new one.
             current.write(StreamKind.MESSAGE.linkHeartbeat());
         }
         long end = System.nanoTime() + subject.limit(PATIENCE).toNanos();

@@ -13,13 +13,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 
-/** Snapshots with their data, by {@code POST /raft/snapshot}. */
+/** Test cases for {@code POST /raft/snapshot}. */
 final class Snapshots {
     private static final byte[] SNAPSHOT_DATA = new byte[100_000];
 
     private Snapshots() {}
 
-    /** What is posted before snapshot data. */
+    /** Builds the part of the request body that precedes the snapshot data. */
     private interface Opening extends Function<Subject, byte[]> {}
 
     static List<Case> all() {
@@ -98,7 +98,7 @@ final class Snapshots {
         return snap(subject, subject.ids().peer(), subject.ids().member());
     }
 
-    /** Of an index that every member has committed, so that a real Raft does not load snapshot data. */
+    /** Returns a MsgSnap at an already committed index, so that a real Raft node does not load the data. */
     private static byte[] snap(Subject subject, long from, long to) {
         return RaftMessage.of(MessageType.MsgSnap, from, to)
                 .term(subject.nextTerm())
@@ -121,7 +121,7 @@ final class Snapshots {
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject));
             for (byte[] part : List.of(opening, data)) {
-                // An empty chunk is the end.
+                // An empty chunk would terminate the body.
                 if (part.length > 0) {
                     connection.writeChunk(part);
                 }

@@ -15,9 +15,9 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 
-/** How streams are opened, kept alive, replaced and closed. */
+/** Test cases for opening, keeping alive, replacing and closing streams. */
 final class Streams {
-    /** After this time without a byte, a stream of etcd's dialect counts as dead. */
+    /** Read timeout for streams in etcd's dialect. */
     private static final Duration DEAD = Duration.ofSeconds(5);
 
     private static final Duration AT_ONCE = Duration.ofSeconds(2);
@@ -108,7 +108,7 @@ final class Streams {
                 }
                 connection.within(subject.limit(DEAD));
                 InputStream body = connection.body(headers);
-                // A stream may begin with other messages, such as the request for a vote.
+                // Other messages, such as vote requests, may precede the link heartbeat.
                 long start = System.nanoTime();
                 dev.rafthttp.conformance.wire.FrameReader frames = new dev.rafthttp.conformance.wire.FrameReader(
                         body, kind, subject.ids().member(), subject.ids().other());
@@ -128,7 +128,7 @@ final class Streams {
                 HttpConnection newer = subject.connection()) {
             older.send(subject.pullAsOther(StreamKind.MSGAPP));
             InputStream body = older.body(older.readHeaders());
-            // The headers may come before the stream is in use.
+            // The headers may arrive before the stream is attached, so wait for the first byte.
             body.read();
             newer.send(subject.pullAsOther(StreamKind.MSGAPP));
             Headers response = newer.readHeaders();
@@ -143,7 +143,7 @@ final class Streams {
     private static void expectEnd(InputStream body, Duration limit) throws IOException, BrokenRuleException {
         long start = System.nanoTime();
         try {
-            // Link heartbeats may have been on their way.
+            // Skip link heartbeats that were already in flight.
             while (body.read() >= 0) {
                 if (System.nanoTime() - start > limit.toNanos()) {
                     throw new BrokenRuleException("the first stream went on");

@@ -16,18 +16,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 
-/** The sender of one resumable upload, which it cancels at the end. Not for several threads. */
+/** The client side of one resumable upload. Closing it cancels the upload. Not thread-safe. */
 final class Upload implements AutoCloseable {
     static final String PATH = "/raft/snapshot/uploads";
 
-    /** Every receiver takes a part of this size. */
+    /** The part size that every receiver must accept. */
     static final int PART = 16_384;
 
     private static final Duration AT_WORK = Duration.ofSeconds(10);
 
     final Subject subject;
 
-    /** Of the snapshot. It is new for each upload, so that none resumes another. */
+    /** The snapshot term. Unique per upload, so that one case never resumes the upload of another. */
     final long term;
 
     private final byte[] data = new byte[2 * PART + 1_000];
@@ -42,7 +42,9 @@ final class Upload implements AutoCloseable {
         useMessage(subject.ids().member(), term);
     }
 
-    /** Ends the content with a new message, of a higher term. The index is one that every member has committed. */
+    /**
+     * Replaces the trailing message with one of a higher term. The snapshot index is already committed on all members.
+     */
     void useMessage(long to, long snapshotTerm) {
         message = RaftMessage.of(MessageType.MsgSnap, subject.ids().peer(), to)
                 .term(subject.nextTerm())
@@ -60,12 +62,12 @@ final class Upload implements AutoCloseable {
         return Arrays.copyOfRange(content, from, to);
     }
 
-    /** An offer that does not tell the length. */
+    /** Returns an offer without {@code Upload-Length}. */
     Request offer() {
         return request("POST", PATH, 0).with("Upload-Complete", "?0").with("X-Rafthttp-Snapshot", term + "-1");
     }
 
-    /** Offers the content with its length, and expects that the receiver has so many bytes of it. */
+    /** Sends an offer with {@code Upload-Length} and asserts that the receiver reports {@code stored} bytes. */
     Response begin(int stored) throws IOException, BrokenRuleException {
         return begin(offer().with("Upload-Length", Integer.toString(content.length)), stored);
     }
@@ -86,7 +88,7 @@ final class Upload implements AutoCloseable {
         return response;
     }
 
-    /** The response to an offer. Skips the case if the implementation takes no uploads. */
+    /** Sends an offer and returns the response. Skips the case if uploads are not supported. */
     Response offered(Request offer) throws IOException, BrokenRuleException {
         Response response = untilDone(offer);
         if (List.of(404, 405, 501).contains(response.status())
@@ -96,7 +98,7 @@ final class Upload implements AutoCloseable {
         return response;
     }
 
-    /** The headers of the part that begins at an offset. */
+    /** Returns the request for the part at the given offset. */
     Request part(int offset) {
         return part(offset, body(offset));
     }
@@ -105,7 +107,7 @@ final class Upload implements AutoCloseable {
         return patch(offset, body.length).with("Upload-Complete", "?0").with("Content-Digest", Hash.crc32c(body));
     }
 
-    /** Begins, and returns the largest size of a part. Skips the case if the implementation takes no compressed parts. */
+    /** Starts the upload and returns the maximum part size. Skips the case if compressed parts are not supported. */
     int beginWithZstd() throws IOException, BrokenRuleException {
         Headers accepted = begin(offer(), 0).headers();
         if (!accepted.field("accept-encoding").toLowerCase(Locale.ROOT).contains("zstd")) {
@@ -127,7 +129,7 @@ final class Upload implements AutoCloseable {
         return subject.ask(part(offset), body(offset));
     }
 
-    /** Sends all parts from an offset on. */
+    /** Sends all parts, starting at the given offset. */
     void sendFrom(int from) throws IOException, BrokenRuleException {
         for (int offset = from; offset < content.length; offset += PART) {
             Checks.expect(send(offset), 204, "");
@@ -138,7 +140,7 @@ final class Upload implements AutoCloseable {
         return patch(content.length, 0).with("Upload-Complete", "?1").with("Repr-Digest", sha256(content));
     }
 
-    /** Sends the rest, completes the upload, and expects that Raft gets the message. */
+    /** Sends the remaining parts, completes the upload, and asserts that the message is delivered. */
     void finishFrom(int from) throws IOException, BrokenRuleException, InterruptedException {
         sendFrom(from);
         Checks.expect(untilDone(completion()), 204, "");
@@ -152,7 +154,7 @@ final class Upload implements AutoCloseable {
         return untilDone(subject.request("DELETE", location));
     }
 
-    /** Repeats a request without a body while its response is 202. */
+    /** Repeats a bodiless request until the status is no longer 202. */
     Response untilDone(Request request) throws IOException, BrokenRuleException {
         long start = System.nanoTime();
         Response response = subject.ask(request, Checks.NOTHING);

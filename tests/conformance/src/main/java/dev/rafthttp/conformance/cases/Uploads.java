@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Snapshots as resumable uploads. */
+/** Test cases for resumable snapshot uploads. */
 final class Uploads {
     private static final String TAKEN = "204, and Raft gets the MsgSnap";
     private static final Pattern LIMIT = Pattern.compile("max-append-size=(\\d{1,15})");

@@ -1,4 +1,4 @@
-/** The rules of the protocol, each with what is sent, what must happen, and the script that does and checks it. */
+/** The conformance test cases, grouped by protocol feature. */
 @NullMarked
 package dev.rafthttp.conformance.cases;
 

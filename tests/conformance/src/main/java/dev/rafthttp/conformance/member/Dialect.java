@@ -1,9 +1,9 @@
 package dev.rafthttp.conformance.member;
 
-/** Who opens the streams between two members. */
+/** Determines which member opens a stream. */
 public enum Dialect {
-    /** The member that reads asks for a stream with {@code GET}. */
+    /** The reader opens the stream with {@code GET}. */
     ETCD,
-    /** The member that writes opens a stream with {@code POST}. */
+    /** The writer opens the stream with {@code POST}. */
     PUSH
 }

@@ -8,9 +8,9 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 
-/** A stream on which the suite sends frames to the implementation, as a peer. Not for several threads. */
+/** A stream from the simulated peer to the implementation. Not thread-safe. */
 public abstract class Feed implements AutoCloseable {
-    /** The push dialect requires a link heartbeat this often; etcd's dialect requires fewer. */
+    /** Link heartbeat interval required by the push dialect. It also satisfies etcd's dialect. */
     private static final Duration IDLE = Duration.ofMillis(500);
 
     final HttpConnection connection;
@@ -22,20 +22,20 @@ public abstract class Feed implements AutoCloseable {
         this.kind = kind;
     }
 
-    /** Sends bytes, which need not be whole frames. Throws if the implementation has closed the stream. */
+    /** Writes bytes, which may be a partial frame. Throws if the implementation has closed the stream. */
     public final void write(byte[] bytes) throws IOException {
         connection.writeChunk(bytes);
         lastWrite = System.nanoTime();
     }
 
-    /** Sends a link heartbeat if it is time for one. All frames before must be whole. */
+    /** Sends a link heartbeat if one is due. Must be called at a frame boundary. */
     public final void keepAlive() throws IOException {
         if (System.nanoTime() - lastWrite > IDLE.toNanos()) {
             write(kind.linkHeartbeat());
         }
     }
 
-    /** Whether the implementation closes the stream within a time. */
+    /** Returns whether the implementation closes the stream within the timeout. */
     public final boolean endsWithin(Duration limit) throws IOException {
         try {
             read(limit);
@@ -47,7 +47,7 @@ public abstract class Feed implements AutoCloseable {
         }
     }
 
-    /** Reads what the implementation sends on this connection, until the time is over. */
+    /** Reads from the connection until the timeout expires. */
     abstract void read(Duration limit) throws IOException;
 
     @Override

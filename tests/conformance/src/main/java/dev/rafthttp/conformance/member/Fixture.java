@@ -8,9 +8,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The addresses and IDs of all members, for the placeholders of a command. All addresses are on loopback. The command
- * of a relay contains {@code {targets}}. The member then has a frontend, where the relay listens, and a target, where the
- * suite simulates the member. Immutable.
+ * Supplies the member IDs and loopback addresses for the placeholders in a command line. Immutable.
+ *
+ * <p>A command that contains {@code {targets}} starts a relay. Each member then has two addresses: a frontend, where
+ * the relay listens, and a target, where the suite simulates the member.
  */
 public final class Fixture {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{([a-z-]+)}");
@@ -30,10 +31,10 @@ public final class Fixture {
     private final Map<String, String> values;
 
     /**
-     * Finds free ports for all members.
+     * Allocates free ports for all members.
      *
-     * @param template a command with placeholders
-     * @throws IllegalArgumentException if a placeholder is not known
+     * @param template a command line with placeholders
+     * @throws IllegalArgumentException if a placeholder is unknown
      */
     public Fixture(List<String> template) {
         this.template = List.copyOf(template);
@@ -53,7 +54,7 @@ public final class Fixture {
                 Map.entry("targets", named(url(memberTarget), url(peerPort), url(otherPort))),
                 Map.entry("node-url", url(nodePort)),
                 Map.entry("client-url", url(clientPort)));
-        // Fails here if a placeholder is unknown, and not only when the implementation is started.
+        // Fail fast on unknown placeholders.
         command(Path.of("."));
     }
 
@@ -62,9 +63,9 @@ public final class Fixture {
     }
 
     /**
-     * The command for a run of the implementation.
+     * Returns the command line with all placeholders resolved.
      *
-     * @param folder an empty one, for its data
+     * @param folder an empty data directory
      */
     List<String> command(Path folder) {
         return template.stream()
@@ -91,7 +92,7 @@ public final class Fixture {
         return "http://127.0.0.1:" + port;
     }
 
-    /** The URL by which the cluster knows the peer that the suite simulates. */
+    /** Returns the advertised URL of the simulated peer. */
     String peerUrl() {
         return url(isRelay ? peerFrontend : peerPort);
     }
@@ -104,42 +105,42 @@ public final class Fixture {
         return ids;
     }
 
-    /** Whether the implementation stands between members, all of which the suite simulates. */
+    /** Returns whether the implementation is a relay, in which case the suite simulates all members. */
     public boolean isRelay() {
         return isRelay;
     }
 
-    /** Whether the implementation has its node in another process, which the suite simulates. */
+    /** Returns whether the implementation is a sidecar, in which case the suite simulates its node. */
     boolean hasNode() {
         return names("node-url");
     }
 
-    /** Where peers reach the implementation. */
+    /** Returns the port on which the implementation listens for peers. */
     int port() {
         return port;
     }
 
-    /** Where the node of a sidecar reaches it. */
+    /** Returns the port of the sidecar's node API. */
     int nodePort() {
         return nodePort;
     }
 
-    /** Where the suite simulates the peer. */
+    /** Returns the port of the simulated peer. */
     int peerPort() {
         return peerPort;
     }
 
-    /** Where the suite simulates the other member. */
+    /** Returns the port of the simulated third member. */
     int otherPort() {
         return otherPort;
     }
 
-    /** Behind a relay, where the suite simulates the member itself. */
+    /** Returns the port of the simulated member behind a relay. */
     int memberTarget() {
         return memberTarget;
     }
 
-    /** Behind a relay, where the member reaches the peer. */
+    /** Returns the relay port that the member dials to reach the peer. */
     int peerFrontend() {
         return peerFrontend;
     }

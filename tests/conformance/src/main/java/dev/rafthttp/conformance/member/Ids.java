@@ -7,19 +7,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.stream.LongStream;
 
 /**
- * The IDs of a cluster and its members.
+ * The cluster ID and member IDs of a test run.
  *
- * @param member the implementation under test
- * @param peer the member that the suite simulates
- * @param other a member that the suite simulates, and that is removed in the end
- * @param cluster the cluster
+ * @param member the ID of the implementation under test
+ * @param peer the ID of the simulated peer
+ * @param other the ID of a second simulated member, which the last cases remove
+ * @param cluster the cluster ID
  */
 public record Ids(long member, long peer, long other, long cluster) {
-    /** The IDs in the golden captures, whose messages go from the peer to the member. */
+    /** The IDs used in the golden captures, where the peer sends to the member. */
     static final Ids CAPTURED =
             new Ids(0x91bc3c398fb3c146L, 0x8e9e05c52164694dL, 0xfd422379fda50e48L, 0xcdf818194e3a8c32L);
 
-    /** As etcd derives them from the URLs of the members of a new cluster. */
+    /** Derives the IDs from the member URLs in the same way as etcd does for a new cluster. */
     static Ids derived(String token, String memberUrl, String peerUrl, String otherUrl) {
         long member = first(Hash.sha1((memberUrl + token).getBytes(StandardCharsets.UTF_8)));
         long peer = first(Hash.sha1((peerUrl + token).getBytes(StandardCharsets.UTF_8)));

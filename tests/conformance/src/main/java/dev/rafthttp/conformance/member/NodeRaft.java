@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
-/** The node of a sidecar, simulated by the suite: it sees whole messages, at {@code GET /v1/messages}, and can send some. */
+/** Simulates a sidecar's node. Receives complete messages from {@code GET /v1/messages} and can send messages. */
 public final class NodeRaft implements Raft {
     private static final Duration START = Duration.ofMinutes(1);
 
@@ -41,17 +41,16 @@ public final class NodeRaft implements Raft {
         taken.accept(Taken.message(message));
     }
 
-    /** Stops reading, so that the implementation must apply backpressure. */
+    /** Stops reading, which forces the implementation to apply backpressure. */
     public void pause() {
         reading.acquireUninterruptibly();
     }
 
-    /** Continues reading. */
     public void resume() {
         reading.release();
     }
 
-    /** Gives the implementation a message to send. */
+    /** Submits a message for the implementation to send. */
     public void send(byte[] message) throws IOException {
         byte[] frame = Frames.message(message);
         Response response = ask(

@@ -6,16 +6,16 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds in the output of an implementation why it ended. */
+/** Extracts the cause of a crash from process output. */
 final class ProcessOutput {
-    /** How Go programs, and etcd's log, say why they end. */
+    /** Matches Go panics, Go runtime errors and etcd's fatal log entries. */
     private static final Pattern REASON = Pattern.compile(
             "^(?:panic: (?<panic>.*)|fatal error: (?<error>.*)|.*\"level\":\"fatal\".*\"msg\":\"(?<fatal>[^\"]*)\".*)$",
             Pattern.MULTILINE);
 
     private ProcessOutput() {}
 
-    /** Why the process ended, if its output says it. */
+    /** Returns the cause of the crash, if the output contains one. */
     static Optional<String> reason(ChildProcess process) {
         Matcher reason = REASON.matcher(process.output());
         if (!reason.find()) {
@@ -26,7 +26,6 @@ final class ProcessOutput {
                 .or(() -> Optional.ofNullable(reason.group("fatal")));
     }
 
-    /** The end of its output. */
     static String lastLines(ChildProcess process) {
         List<String> lines = process.output().lines().toList();
         return String.join("\n", lines.subList(Math.max(0, lines.size() - 20), lines.size()));

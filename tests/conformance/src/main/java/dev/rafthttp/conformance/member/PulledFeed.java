@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * A stream of etcd's dialect: the response to the implementation's {@code GET}. Until a case takes it, its thread keeps it alive with
- * link heartbeats. The monitor guards {@code isTaken}.
+ * A stream in etcd's dialect, written as the response to the implementation's {@code GET}. The connection thread sends
+ * link heartbeats until a case claims the stream. {@code isTaken} is guarded by {@code this}.
  */
 final class PulledFeed extends Feed {
     private static final Duration PAUSE = Duration.ofMillis(600);
@@ -21,7 +21,7 @@ final class PulledFeed extends Feed {
         this.request = request;
     }
 
-    /** Sends link heartbeats until the stream is taken. Throws if the implementation closes it. */
+    /** Sends link heartbeats until the stream is claimed. Throws if the implementation closes the stream. */
     synchronized void awaitTaken() throws IOException, InterruptedException {
         while (!isTaken) {
             keepAlive();
@@ -29,14 +29,14 @@ final class PulledFeed extends Feed {
         }
     }
 
-    /** Leaves the stream to the caller; false if the implementation has closed it. */
+    /** Claims the stream for the caller. Returns false if the implementation has already closed it. */
     synchronized boolean take() throws IOException {
         isTaken = true;
         notifyAll();
         return !endsWithin(Duration.ofMillis(1));
     }
 
-    /** How the implementation asked for the stream. */
+    /** Returns the request that opened the stream. */
     Headers request() {
         return request;
     }

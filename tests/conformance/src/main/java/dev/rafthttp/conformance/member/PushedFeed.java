@@ -9,12 +9,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 
-/** A stream of the push dialect: the body of a {@code POST}, whose response has the acknowledgements. */
+/** A stream in the push dialect, written as the body of a {@code POST}. The response carries the acknowledgements. */
 public final class PushedFeed extends Feed {
     private final Headers response;
     private final DataInputStream acknowledgements;
 
-    /** Opens a stream, and throws if it is refused. */
+    /** Opens a stream. Throws if the implementation rejects the request. */
     PushedFeed(HttpConnection connection, StreamKind kind, Request request) throws IOException {
         super(connection, kind);
         connection.send(request);
@@ -28,25 +28,25 @@ public final class PushedFeed extends Feed {
         this.acknowledgements = new DataInputStream(connection.body(accepted));
     }
 
-    /** The headers with which the stream was accepted. */
+    /** Returns the response headers. */
     public Headers response() {
         return response;
     }
 
-    /** Ends the body properly, and reads the response to its end. */
+    /** Sends the last chunk and returns the remaining response body. */
     public byte[] end(Duration limit) throws IOException {
         connection.endChunks();
         connection.within(limit);
         return acknowledgements.readAllBytes();
     }
 
-    /** The next number of the response. Without extensions: how many messages of this stream have been delivered. */
+    /** Reads the next 64-bit value of the response. Without extensions, this is the delivered message count. */
     public long acknowledged(Duration limit) throws IOException {
         connection.within(limit);
         return acknowledgements.readLong();
     }
 
-    /** The next bytes of the response. */
+    /** Reads an acknowledgement of the given size. */
     public ByteBuffer acknowledgement(int bytes, Duration limit) throws IOException {
         connection.within(limit);
         byte[] next = new byte[bytes];

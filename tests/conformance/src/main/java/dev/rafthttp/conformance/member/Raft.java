@@ -2,19 +2,19 @@ package dev.rafthttp.conformance.member;
 
 import java.io.IOException;
 
-/** How the suite sees what the implementation gives to its Raft. */
+/** Observes the messages that the implementation delivers to Raft. */
 public interface Raft extends AutoCloseable {
-    /** Whether whole messages are seen, and not only marks. */
+    /** Returns true if complete messages are observable, or false if only their marks are. */
     boolean showsMessages();
 
     /**
-     * Removes the other member from the cluster, for good.
+     * Permanently removes the third member from the cluster.
      *
-     * @param term that is higher than all before
+     * @param term a term higher than any used so far
      */
     void removeOther(long term) throws IOException, InterruptedException;
 
-    /** Whether {@link #removeOther} can work. */
+    /** Returns whether {@link #removeOther} is supported. */
     boolean canRemove();
 
     @Override

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The member behind a relay, simulated by the suite: it sees whole messages, in the streams for which it asks the relay. */
+/** Simulates the member behind a relay. Receives complete messages by dialing the relay's streams. */
 final class RelayedRaft implements Raft {
     private static final Duration START = Duration.ofMinutes(1);
 
@@ -18,8 +18,8 @@ final class RelayedRaft implements Raft {
     private final List<Tail> tails = new ArrayList<>();
 
     /**
-     * @param port of the relay's member proxy for the peer
-     * @param request asks, as the member, for one of the peer's streams
+     * @param port the port of the relay's member proxy for the peer
+     * @param request builds the member's request for a stream from the peer
      */
     RelayedRaft(int port, Function<StreamKind, Request> request, Ids ids, Consumer<Taken> taken)
             throws IOException, InterruptedException {
@@ -37,7 +37,7 @@ final class RelayedRaft implements Raft {
         }
     }
 
-    /** Link heartbeats belong to the connection with the relay, and not to Raft. */
+    /** Records a message. Link heartbeats are ignored because they never reach Raft. */
     private void take(byte[] message) {
         if (message.length > 0) {
             taken.accept(Taken.message(message));

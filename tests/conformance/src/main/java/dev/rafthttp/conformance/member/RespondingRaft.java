@@ -15,13 +15,13 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * A Raft inside the implementation, such as etcd's. The suite leads the cluster, and sees by the responses to its heartbeats and MsgApps
- * that they have been taken. It therefore sees no other message.
+ * Observes a Raft node that is embedded in the implementation, as in etcd. The suite acts as the leader and infers
+ * delivery from the responses to its MsgHeartbeat and MsgApp messages. Other message types are not observable.
  */
 final class RespondingRaft implements Raft {
     private static final Duration START = Duration.ofMinutes(1);
 
-    /** A new cluster of three has three entries, each of which adds a member. */
+    /** A new three-member cluster starts with one configuration entry per member. */
     private static final long FIRST_INDEX = 3;
 
     private static final long FIRST_TERM = 1;
@@ -60,7 +60,7 @@ final class RespondingRaft implements Raft {
         if (isOtherRemoved) {
             return;
         }
-        // raftpb.ConfChange, which raft.proto leaves out: ID, type and node ID.
+        // Encode raftpb.ConfChange (ID, type, node ID) by hand because raft.proto omits it.
         ByteString change = UnknownFieldSet.newBuilder()
                 .addField(1, varint(FIRST_INDEX))
                 .addField(2, varint(REMOVE))
@@ -84,7 +84,7 @@ final class RespondingRaft implements Raft {
         try (Feed feed = peer.take(StreamKind.MSGAPP, START)) {
             feed.write(Frames.msgApp(message));
             isOtherRemoved = true;
-            // The member applies the entry after it has responded.
+            // The member responds before it applies the entry.
             feed.endsWithin(Duration.ofMillis(500));
         }
     }

@@ -29,11 +29,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A well-behaved member at a port of its own, to which the implementation connects. It responds to each request, and passes
- * on the messages that come. One thread per connection.
+ * A conforming member that accepts connections from the implementation and passes received messages to a consumer. Uses
+ * one thread per connection.
  */
 public final class SimulatedMember implements AutoCloseable {
-    /** Every version of etcd accepts this one, and knows which streams it has. */
+    /** All etcd releases accept this version and know its stream types. */
     static final String VERSION = "3.4.0";
 
     private static final String PULL = "/raft/stream/msgapp/";
@@ -53,9 +53,10 @@ public final class SimulatedMember implements AutoCloseable {
     private volatile boolean picksBlocks;
 
     /**
-     * @param id of the member that is simulated
-     * @param writer the member that writes what comes here
-     * @param arrivals is given each message, empty for a link heartbeat, in the order of each connection. Any thread
+     * @param id the ID of the simulated member
+     * @param writer the ID of the member that sends to this one
+     * @param arrivals receives each message, or an empty array for a link heartbeat; called on the connection's thread
+     *     in arrival order
      */
     SimulatedMember(int port, long id, long writer, long cluster, Consumer<byte[]> arrivals) {
         this.id = id;
@@ -66,20 +67,20 @@ public final class SimulatedMember implements AutoCloseable {
         server.start(this::serve);
     }
 
-    /** Serves a connection until the implementation, or a case that has taken its stream, closes it. */
+    /** Serves a connection until it is closed by the implementation or by the case that claimed its stream. */
     private void serve(Socket socket) throws IOException, InterruptedException {
         try {
             HttpConnection connection = new HttpConnection(socket);
             while (respond(connection, connection.readHeaders())) {
-                // The next request.
+                // Keep serving requests.
             }
         } catch (ArithmeticException | IllegalArgumentException unreadable) {
-            // The cases that expect these bytes fail.
+            // Malformed input. Any case that is waiting for these bytes will fail.
             socket.close();
         }
     }
 
-    /** Handles one request; false if the connection now belongs to a stream. */
+    /** Handles one request. Returns false if the request turned the connection into a stream. */
     private boolean respond(HttpConnection connection, Headers request) throws IOException, InterruptedException {
         String path = request.path();
         if (request.method().equals("GET")) {
@@ -139,7 +140,7 @@ public final class SimulatedMember implements AutoCloseable {
         Optional<String> unusual = nextVersion.getAndSet(Optional.empty());
         connection.write(accepted(unusual.orElse(VERSION)));
         if (unusual.isPresent()) {
-            // Waits until the implementation closes the connection.
+            // Block until the implementation closes the connection.
             connection.readHeaders();
         }
         PulledFeed feed = new PulledFeed(connection, kind, request);
@@ -147,7 +148,7 @@ public final class SimulatedMember implements AutoCloseable {
         feed.awaitTaken();
     }
 
-    /** Reads a stream to its end, and acknowledges each frame, among which are the link heartbeats. */
+    /** Reads a push stream until it closes and acknowledges every frame, including link heartbeats. */
     private void pushed(HttpConnection connection, StreamKind kind, Headers request) throws IOException {
         if (kind == StreamKind.MSGAPP) {
             pushedMsgApps.add(connection);
@@ -171,7 +172,10 @@ public final class SimulatedMember implements AutoCloseable {
         }
     }
 
-    /** Has the msgapp stream dialled again, picks checksums and compression from now on, and returns whether either is offered. */
+    /**
+     * Enables checksums and compression and forces the msgapp stream to reconnect. Returns whether the implementation
+     * offered either extension.
+     */
     public boolean switchToBlocks(Duration limit) throws IOException, InterruptedException {
         if (!picksBlocks) {
             picksBlocks = true;
@@ -202,7 +206,7 @@ public final class SimulatedMember implements AutoCloseable {
         return kind == StreamKind.MSGAPP ? askedForMsgApps : askedForMessages;
     }
 
-    /** Takes the stream that the implementation has asked for last, or asks for next. */
+    /** Claims an open stream from the implementation, waiting for one to be dialed if necessary. */
     PulledFeed take(StreamKind kind, Duration limit) throws IOException, InterruptedException {
         long end = System.nanoTime() + limit.toNanos();
         while (true) {
@@ -217,12 +221,12 @@ public final class SimulatedMember implements AutoCloseable {
         }
     }
 
-    /** Gives the next stream's response another version. */
+    /** Overrides {@code X-Server-Version} in the next stream response. */
     public void announceNext(String version) {
         nextVersion.set(Optional.of(version));
     }
 
-    /** Whether the version has been announced. */
+    /** Returns whether the version set by {@link #announceNext} has been sent. */
     public boolean hasAnnounced() {
         return nextVersion.get().isEmpty();
     }

@@ -24,14 +24,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The implementation under test as the cases see it: a member of a cluster of three, whose other members the suite simulates. It can be
- * started again, in a new directory, after a case has ended it. Not for several threads.
+ * The implementation under test, running as one member of a three-member cluster. The suite simulates the other two. If
+ * a case crashes the process, it is restarted with a new data directory. Not thread-safe.
  */
 public final class Subject implements AutoCloseable {
-    /** All requests come from one process. Without this name they could be taken for those of several members. */
+    /** Identifies all requests as coming from one process, so that they are not mistaken for duplicate members. */
     private static final String INSTANCE = UUID.randomUUID().toString();
 
-    /** High, so that a Raft that has started elections meanwhile still follows. */
+    /** High enough to exceed any term that the implementation reaches through its own elections. */
     static final long FIRST_TERM = 1_000_000;
 
     private static final Duration START = Duration.ofMinutes(3);
@@ -55,8 +55,8 @@ public final class Subject implements AutoCloseable {
     /**
      * Starts the implementation.
      *
-     * @param folder for its data and its output, without those of another subject
-     * @param patience how many times as long as usual the suite waits
+     * @param folder a dedicated directory for data and output
+     * @param patience the multiplier for all timeouts
      */
     public Subject(Fixture fixture, Dialect dialect, Path folder, int patience)
             throws IOException, InterruptedException {
@@ -96,7 +96,7 @@ public final class Subject implements AutoCloseable {
         return started;
     }
 
-    /** SIGTERM first: a wrapper such as {@code docker run} ends the implementation only then. */
+    /** Stops the process. Sends SIGTERM first so that wrappers such as {@code docker run} stop the implementation. */
     private void stop() {
         try (ChildProcess stopped = run) {
             stopped.process().destroy();
@@ -130,9 +130,9 @@ public final class Subject implements AutoCloseable {
     }
 
     /**
-     * Starts the implementation again if the last case has ended it.
+     * Restarts the implementation if it has exited or stopped responding.
      *
-     * @return how it ended; empty if it lives
+     * @return a description of the failure, or empty if the implementation is healthy
      */
     public Optional<String> reviveIfDead() throws IOException, InterruptedException {
         if (run.isAlive() && isResponding()) {
@@ -149,7 +149,7 @@ public final class Subject implements AutoCloseable {
         return Optional.of(end);
     }
 
-    /** The headers of a request from the peer, with everything that it should have. */
+    /** Returns a request from the peer with all required headers. */
     public Request request(String method, String path) {
         Ids ids = fixture.ids();
         return new Request(method, path)
@@ -162,17 +162,17 @@ public final class Subject implements AutoCloseable {
                 .with("X-Rafthttp-Instance", INSTANCE);
     }
 
-    /** The peer's request for a stream of the implementation. */
+    /** Returns the peer's stream request in etcd's dialect. */
     public Request pull(StreamKind kind) {
         return request("GET", kind.pullPath(fixture.ids().peer()));
     }
 
-    /** The same request from the other member, whose streams nobody else reads. */
+    /** Returns a stream request from the third member, whose streams have no competing reader. */
     public Request pullAsOther(StreamKind kind) {
         return request("GET", kind.pullPath(ids().other())).with(Request.FROM, Long.toHexString(ids().other()));
     }
 
-    /** Opens a stream to the implementation, as the peer, in the push dialect. */
+    /** Returns the peer's stream request in the push dialect. */
     public Request push(StreamKind kind) {
         return request("POST", kind.pushPath())
                 .with("Content-Type", "application/octet-stream")
@@ -180,19 +180,19 @@ public final class Subject implements AutoCloseable {
                 .with(Request.ENCODING, "chunked");
     }
 
-    /** A connection to the implementation. */
+    /** Opens a connection to the implementation. */
     public HttpConnection connection() throws IOException {
         HttpConnection connection = HttpConnection.to(fixture.port());
         connection.within(limit(PATIENCE));
         return connection;
     }
 
-    /** How long the suite waits on this machine for something that must happen within the allowed time. */
+    /** Scales a protocol timeout by the configured timeout factor. */
     public Duration limit(Duration allowed) {
         return allowed.multipliedBy(patience);
     }
 
-    /** Sends a request on a connection of its own. */
+    /** Sends a request on a new connection and returns the response. */
     public Response ask(Request request, byte[] body) throws IOException {
         try (HttpConnection connection = connection()) {
             connection.send(request);
@@ -201,47 +201,47 @@ public final class Subject implements AutoCloseable {
         }
     }
 
-    /** A new stream from the peer to the implementation. */
+    /** Opens a stream from the peer to the implementation. */
     public Feed feed(StreamKind kind) throws IOException, InterruptedException {
         return dialect == Dialect.PUSH ? pushedFeed(kind) : peer.take(kind, limit(PATIENCE));
     }
 
-    /** The same, in the push dialect. */
+    /** Opens a push stream from the peer to the implementation. */
     public PushedFeed pushedFeed(StreamKind kind) throws IOException {
         return pushedFeed(kind, push(kind));
     }
 
-    /** The same, opened by another request than the usual one. */
+    /** Opens a push stream with a custom request. */
     public PushedFeed pushedFeed(StreamKind kind, Request request) throws IOException {
         return new PushedFeed(connection(), kind, request);
     }
 
-    /** How the implementation asks for a stream, in etcd's dialect. */
+    /** Returns the headers of the implementation's stream request in etcd's dialect. */
     public Headers requestForStream(StreamKind kind) throws IOException, InterruptedException {
         try (PulledFeed feed = peer.take(kind, limit(PATIENCE))) {
             return feed.request();
         }
     }
 
-    /** The next mark, which no message has had. */
+    /** Returns an unused mark. */
     public long nextMark() {
         return ++marks;
     }
 
-    /** A term that is higher than all before, so that the peer leads. */
+    /** Returns a term higher than any used so far, so that the peer is accepted as leader. */
     public long nextTerm() {
         term += 10;
         return term;
     }
 
-    /** A heartbeat with a mark, from the peer. */
+    /** Returns a marked MsgHeartbeat from the peer. */
     public RaftMessage heartbeat(long mark) {
         return RaftMessage.of(MessageType.MsgHeartbeat, ids().peer(), ids().member())
                 .term(nextTerm())
                 .context(mark);
     }
 
-    /** A MsgApp with a mark, from the peer, that follows an entry which the implementation does not have. */
+    /** Returns a marked MsgApp from the peer. Its previous entry is missing from the implementation's log. */
     public RaftMessage app(long mark) {
         long newTerm = nextTerm();
         return RaftMessage.of(MessageType.MsgApp, ids().peer(), ids().member())
@@ -250,7 +250,7 @@ public final class Subject implements AutoCloseable {
                 .index(mark);
     }
 
-    /** Waits until Raft has taken the message with a mark; returns what it took before, since the last call. */
+    /** Waits for the marked message to be delivered and returns the unconsumed messages that preceded it. */
     public List<Taken> takenBefore(long mark) throws IOException, InterruptedException {
         List<Taken> before = new ArrayList<>();
         for (Taken next = nextTaken(); next.mark() != mark; next = nextTaken()) {
@@ -259,7 +259,7 @@ public final class Subject implements AutoCloseable {
         return before;
     }
 
-    /** The same for a message that was sent by a stream, which the implementation must not close meanwhile. */
+    /** Like {@link #takenBefore(long)}, but keeps the stream alive and fails if the implementation closes it. */
     public List<Taken> takenBefore(long mark, Feed feed) throws IOException, InterruptedException {
         long end = System.nanoTime() + limit(PATIENCE).toNanos();
         while (taken.stream().noneMatch(each -> each.mark() == mark) && System.nanoTime() < end) {
@@ -271,12 +271,11 @@ public final class Subject implements AutoCloseable {
         return takenBefore(mark);
     }
 
-    /** Whether the implementation's process runs. */
     public boolean isAlive() {
         return run.isAlive();
     }
 
-    /** Waits until what was sent before has arrived, and forgets it. If the implementation is dead, that is seen later. */
+    /** Waits for in-flight messages and discards them. A crash is left for {@link #reviveIfDead} to detect. */
     public void settle() throws InterruptedException {
         long mark = nextMark();
         try (Feed feed = feed(StreamKind.MESSAGE)) {
@@ -287,13 +286,13 @@ public final class Subject implements AutoCloseable {
         }
     }
 
-    /** Forgets what Raft has taken, and what has come, before a new case. */
+    /** Discards all recorded messages. */
     public void forget() {
         taken.clear();
         arrivals.clear();
     }
 
-    /** Waits for what Raft takes next. */
+    /** Waits for the next message delivered to Raft. */
     public Taken nextTaken() throws IOException, InterruptedException {
         Taken next = taken.poll(limit(PATIENCE).toMillis(), TimeUnit.MILLISECONDS);
         if (next == null) {
@@ -303,7 +302,7 @@ public final class Subject implements AutoCloseable {
         return next;
     }
 
-    /** The messages that came to the peer from the implementation, by post and in the push dialect also by stream. */
+    /** Returns the messages that the peer received from the implementation through posts and push streams. */
     public BlockingQueue<byte[]> arrivals() {
         return arrivals;
     }
@@ -312,7 +311,7 @@ public final class Subject implements AutoCloseable {
         return fixture.ids();
     }
 
-    /** Whether the members have the IDs of the golden captures. */
+    /** Returns whether the member IDs match those in the golden captures. */
     public boolean hasCapturedIds() {
         return ids().equals(Ids.CAPTURED);
     }
@@ -329,7 +328,6 @@ public final class Subject implements AutoCloseable {
         return raft;
     }
 
-    /** The member that the suite simulates. */
     public SimulatedMember peer() {
         return peer;
     }

@@ -12,8 +12,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the messages of an endless response, and asks again whenever it ends. Has a thread of its own. The monitor guards the
- * connection.
+ * Reads messages from a streaming response on a dedicated thread and reconnects when the response ends. The connection
+ * is guarded by {@code this}.
  */
 final class Tail implements AutoCloseable {
     private static final Duration SILENCE = Duration.ofHours(1);
@@ -42,7 +42,7 @@ final class Tail implements AutoCloseable {
                 opened.send(request);
                 read(opened);
             } catch (IOException ended) {
-                // Refused, not started yet, or ended together with another stream: asked for again.
+                // Retry: the request was rejected, the server is still starting, or it closed all streams.
                 pause();
             }
         }
@@ -85,7 +85,7 @@ final class Tail implements AutoCloseable {
         }
     }
 
-    /** Waits until there is a response. */
+    /** Waits until the stream is established. */
     synchronized void awaitAttached(Duration limit) throws IOException, InterruptedException {
         long end = System.nanoTime() + limit.toNanos();
         while (connection == null) {

@@ -6,22 +6,22 @@ import dev.rafthttp.raftpb.MessageType;
 import java.util.Optional;
 
 /**
- * A message that the implementation's Raft has taken.
+ * A message that the implementation delivered to Raft.
  *
- * @param mark the number by which the suite finds its message again; 0 if it has none
- * @param value of the message; empty where only marks can be seen
+ * @param mark the number that identifies the message to the suite, or 0 if the message is unmarked
+ * @param value the text form of the message, or empty if only marks are observable
  */
 public record Taken(long mark, String value) {
-    /** Marks begin here, so that no index of the log looks like a mark. */
+    /** Large enough that no real log index is mistaken for a mark. */
     static final long FIRST_MARK = 1L << 40;
 
-    /** From a whole message. */
+    /** Creates an instance from an encoded message. */
     public static Taken message(byte[] message) {
         long mark = markOf(message, MessageType.MsgHeartbeat, MessageType.MsgApp);
         return new Taken(mark, message.length == 0 ? "a link heartbeat" : RaftMessage.describe(message));
     }
 
-    /** From Raft's response to a message with a mark, which repeats the mark; empty if this is another message. */
+    /** Extracts the mark that Raft echoes in a response. Returns empty if the message contains no mark. */
     static Optional<Taken> ofResponse(byte[] message) {
         long mark = markOf(message, MessageType.MsgHeartbeatResp, MessageType.MsgAppResp);
         return mark == 0 ? Optional.empty() : Optional.of(new Taken(mark, ""));

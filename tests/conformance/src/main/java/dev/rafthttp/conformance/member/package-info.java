@@ -1,4 +1,4 @@
-/** The implementation under test, as a process, and everything around it that the suite simulates. */
+/** Runs the implementation under test and simulates the rest of its cluster. */
 @NullMarked
 package dev.rafthttp.conformance.member;
 

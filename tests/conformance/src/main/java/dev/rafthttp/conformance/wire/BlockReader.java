@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/** The frames in a stream of blocks. Throws at a block that breaks a rule, and at the end. Not for several threads. */
+/** Decodes a stream of blocks into frame bytes. Throws on an invalid block and at end of stream. Not thread-safe. */
 public final class BlockReader extends InputStream {
     private final DataInputStream in;
     private final boolean hasChecksums;
@@ -75,7 +75,7 @@ public final class BlockReader extends InputStream {
         }
     }
 
-    /** Frees the decompressor, and leaves the connection open. */
+    /** Releases the decompressor without closing the underlying stream. */
     @Override
     public void close() {
         zstd.close();

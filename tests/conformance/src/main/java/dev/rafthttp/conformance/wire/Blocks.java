@@ -6,13 +6,13 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/** Writes the blocks of one stream, which may be wrong on purpose. Not for several threads. */
+/** Encodes the blocks of one stream, including deliberately invalid ones. Not thread-safe. */
 public final class Blocks implements AutoCloseable {
     public static final int PLAIN = 0;
     public static final int SMALL = 1;
     public static final int LARGE = 2;
 
-    /** The most bytes of frames in a block of the kind {@link #SMALL}, and in any other. */
+    /** Maximum decoded size of a {@link #SMALL} block. Other kinds are limited to {@link #MAX_BYTES}. */
     public static final int SMALL_BYTES = 16_384;
 
     public static final int MAX_BYTES = 131_072;
@@ -37,7 +37,7 @@ public final class Blocks implements AutoCloseable {
         return block(PLAIN, frames);
     }
 
-    /** Compresses with the help of the compressed blocks before it. */
+    /** Returns a compressed block that shares its window with the preceding compressed blocks. */
     public byte[] compressed(int kind, byte[] frames) {
         ByteBuffer output = ByteBuffer.allocate(2 * MAX_BYTES);
         zstd.compressByteBufferStream(output, ByteBuffer.wrap(frames), EndDirective.FLUSH);

@@ -3,7 +3,7 @@ package dev.rafthttp.conformance.wire;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A chunked body that is read from a connection. Reading can continue after a timeout. */
+/** Decodes a chunked HTTP body. Reading can resume after a timeout. */
 final class ChunkedBody extends InputStream {
     private static final int HEX = 16;
 
@@ -43,7 +43,7 @@ final class ChunkedBody extends InputStream {
         if (isEnded) {
             return false;
         }
-        // The line break after a chunk may come late, with the next one.
+        // Read the previous chunk's CRLF lazily because it may not arrive until the next chunk.
         if (!isFirst) {
             String rest = connection.readLine();
             if (!rest.isEmpty()) {

@@ -8,17 +8,15 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Reads the messages of one stream. On a msgapp stream it rebuilds what AppEntries frames leave out. Not for several threads.
- */
+/** Decodes the messages of one stream, restoring the fields that AppEntries frames omit. Not thread-safe. */
 public final class FrameReader {
     private static final byte[] LINK_HEARTBEAT = new byte[0];
 
-    /** A sidecar puts these bytes, a group and a member before the frame of a group's message. */
+    /** Marker that a sidecar writes before a group message, followed by the group ID and the member ID. */
     private static final long ENVELOPE =
             ByteBuffer.wrap("ENVELOPE".getBytes(StandardCharsets.US_ASCII)).getLong();
 
-    /** A sidecar puts these bytes and a size before a MsgSnap that has separate data. */
+    /** Marker that a sidecar writes before a MsgSnap with separate data, followed by the data size. */
     private static final long SEPARATE =
             ByteBuffer.wrap("SEPARATE".getBytes(StandardCharsets.US_ASCII)).getLong();
 
@@ -30,9 +28,9 @@ public final class FrameReader {
     private long index;
 
     /**
-     * @param in the body
-     * @param from the member that writes the stream
-     * @param to the member that reads it
+     * @param in the stream body
+     * @param from the writer's member ID
+     * @param to the reader's member ID
      */
     public FrameReader(InputStream in, StreamKind kind, long from, long to) {
         this.in = new DataInputStream(in);
@@ -41,7 +39,7 @@ public final class FrameReader {
         this.to = to;
     }
 
-    /** The next message; empty for a link heartbeat. Throws if the stream ends. */
+    /** Returns the next message, or an empty array for a link heartbeat. Throws at end of stream. */
     public byte[] next() throws IOException {
         if (kind == StreamKind.MESSAGE) {
             byte[] message = sized();

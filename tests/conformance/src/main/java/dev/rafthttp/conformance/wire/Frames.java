@@ -4,10 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Writes frames: a length in eight bytes, and then that many bytes. On a msgapp stream, a byte before
- * the length tells the type.
- */
+/** Encodes frames as an 8-byte length followed by the payload. Frames on a msgapp stream start with a type byte. */
 public final class Frames {
     static final int HEARTBEAT = 0;
     static final int APP_ENTRIES = 1;
@@ -15,27 +12,27 @@ public final class Frames {
 
     private Frames() {}
 
-    /** A number on the wire: eight bytes, the highest first. */
+    /** Encodes a 64-bit big-endian integer. */
     public static byte[] u64(long value) {
         return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
     }
 
-    /** A message on the message stream, in the post of a snapshot, and at a sidecar's node side. */
+    /** Returns a length-prefixed message, as used by the message stream, snapshot posts and the node API. */
     public static byte[] message(byte[] message) {
         return join(u64(message.length), message);
     }
 
-    /** A whole message on the msgapp stream. */
+    /** Returns a full MsgApp frame for the msgapp stream. */
     public static byte[] msgApp(byte[] message) {
         return join(new byte[] {MSG_APP}, message(message));
     }
 
-    /** The header of an AppEntries frame, whose count may be wrong on purpose. */
+    /** Returns an AppEntries frame header. The count is not validated. */
     public static byte[] appEntriesHeader(long count) {
         return join(new byte[] {APP_ENTRIES}, u64(count));
     }
 
-    /** Entries that follow the last ones of the same msgapp stream. */
+    /** Returns an AppEntries frame, which continues from the previous frame on the stream. */
     public static byte[] appEntries(List<byte[]> entries, long commit) {
         byte[][] parts = new byte[entries.size() + 2][];
         parts[0] = appEntriesHeader(entries.size());
@@ -46,7 +43,7 @@ public final class Frames {
         return join(parts);
     }
 
-    /** All of the parts, one after the other. */
+    /** Concatenates the arrays. */
     public static byte[] join(byte[]... parts) {
         ByteBuffer all = ByteBuffer.allocate(
                 Arrays.stream(parts).mapToInt(part -> part.length).sum());

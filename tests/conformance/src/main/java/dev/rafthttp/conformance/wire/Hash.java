@@ -6,16 +6,16 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.zip.CRC32C;
 
-/** Hashes that every Java has. */
+/** Digest and checksum helpers. */
 public final class Hash {
     private Hash() {}
 
-    /** In Base64, as digests in headers are. */
+    /** Returns the SHA-256 digest in Base64, as used in digest headers. */
     public static String sha256Base64(byte[] bytes) {
         return Base64.getEncoder().encodeToString(of("SHA-256", bytes));
     }
 
-    /** The value of {@code Content-Digest}. */
+    /** Returns a {@code Content-Digest} header value. */
     public static String crc32c(byte[] bytes) {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes);
@@ -26,7 +26,7 @@ public final class Hash {
                                 .array()) + ":";
     }
 
-    /** The hash from which etcd makes its IDs. */
+    /** Returns the SHA-1 digest, from which etcd derives its IDs. */
     public static byte[] sha1(byte[] bytes) {
         return of("SHA-1", bytes);
     }

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A bare connection, at either end. It sends what it is told to, right or wrong, and never repeats a request. One thread may read
- * while another writes.
+ * A raw HTTP/1.1 client or server connection that neither validates nor retries requests. One thread may read while
+ * another writes.
  */
 public final class HttpConnection implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -24,7 +24,7 @@ public final class HttpConnection implements AutoCloseable {
     private final Socket socket;
     private final InputStream in;
 
-    /** Takes over an open socket. */
+    /** Wraps a connected socket and assumes ownership of it. */
     public HttpConnection(Socket socket) throws IOException {
         this.socket = socket;
         socket.setTcpNoDelay(true);
@@ -32,11 +32,11 @@ public final class HttpConnection implements AutoCloseable {
         this.in = new BufferedInputStream(socket.getInputStream());
     }
 
-    /** Connects to a port of loopback. */
+    /** Connects to a loopback port. */
     public static HttpConnection to(int port) throws IOException {
         Socket socket = new Socket();
         try {
-            // A fixed size. Otherwise the kernel buffers megabytes for a reader that has stopped.
+            // Disable autotuning, or the kernel buffers megabytes for a paused reader.
             socket.setReceiveBufferSize(32 << 10);
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) PATIENCE.toMillis());
             return new HttpConnection(socket);
@@ -46,7 +46,7 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    /** Limits how long each later read waits for a byte; a {@link SocketTimeoutException} ends it. */
+    /** Sets the read timeout. Reads that exceed it throw {@link SocketTimeoutException}. */
     public void within(Duration limit) throws IOException {
         socket.setSoTimeout((int) Math.max(1, limit.toMillis()));
     }
@@ -63,7 +63,7 @@ public final class HttpConnection implements AutoCloseable {
         write(request.bytes());
     }
 
-    /** Sends bytes as one chunk of a body. */
+    /** Writes one chunk of a chunked body. */
     public void writeChunk(byte[] bytes) throws IOException {
         write(Frames.join(
                 (Integer.toHexString(bytes.length) + "\r\n").getBytes(StandardCharsets.US_ASCII),
@@ -71,12 +71,12 @@ public final class HttpConnection implements AutoCloseable {
                 new byte[] {'\r', '\n'}));
     }
 
-    /** Ends a chunked body. */
+    /** Writes the last chunk of a chunked body. */
     public void endChunks() throws IOException {
         write("0\r\n\r\n");
     }
 
-    /** Sends nothing more, and still reads. */
+    /** Half-closes the connection. */
     public void endOutput() throws IOException {
         socket.shutdownOutput();
     }
@@ -96,7 +96,7 @@ public final class HttpConnection implements AutoCloseable {
         return new Headers(start, fields);
     }
 
-    /** What follows the headers. Ends where the body does. */
+    /** Returns a stream over the body that follows the given headers. */
     public InputStream body(Headers headers) {
         if (headers.field("transfer-encoding").equalsIgnoreCase("chunked")) {
             return new ChunkedBody(this);
@@ -109,7 +109,7 @@ public final class HttpConnection implements AutoCloseable {
         return new SizedBody(in, length.isEmpty() ? 0 : Long.parseLong(length));
     }
 
-    /** Reads a response to its end, after any {@code 100 Continue}. */
+    /** Reads a complete response, skipping any {@code 100 Continue}. */
     public Response readResponse() throws IOException {
         Headers headers = readHeaders();
         while (headers.status() == 100) {
@@ -139,7 +139,7 @@ public final class HttpConnection implements AutoCloseable {
         return bytes;
     }
 
-    /** Closes the connection. A body that is not complete then has no proper end at the other side. */
+    /** Closes the connection. The remote side sees an unfinished body as truncated. */
     @Override
     public void close() throws IOException {
         socket.close();

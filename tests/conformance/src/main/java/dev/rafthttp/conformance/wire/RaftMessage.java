@@ -12,7 +12,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.util.Arrays;
 import java.util.List;
 
-/** Builds an encoded {@code raftpb.Message}, which may be malformed on purpose, and compares encoded messages. */
+/** Builds and compares encoded {@code raftpb.Message} values, including deliberately malformed ones. */
 public final class RaftMessage {
     /** Longer byte strings are described by their length and a hash. */
     private static final int MAX_DESCRIBED_BYTES = 64;
@@ -22,7 +22,6 @@ public final class RaftMessage {
 
     private RaftMessage() {}
 
-    /** A message of a type between two members. */
     public static RaftMessage of(MessageType type, long from, long to) {
         RaftMessage builder = new RaftMessage();
         builder.message.setType(type).setFrom(from).setTo(to);
@@ -59,7 +58,7 @@ public final class RaftMessage {
         return this;
     }
 
-    /** Sets a context of eight bytes, like etcd's. */
+    /** Sets an 8-byte context, as etcd does. */
     public RaftMessage context(long number) {
         return context(Frames.u64(number));
     }
@@ -87,7 +86,7 @@ public final class RaftMessage {
         return Frames.join(message.build().toByteArray(), suffix);
     }
 
-    /** An encoded {@code raftpb.Entry} of the normal type. */
+    /** Returns an encoded {@code raftpb.Entry} of type {@code EntryNormal}. */
     public static byte[] entryOf(long term, long index, byte[] data) {
         return Entry.newBuilder()
                 .setType(EntryType.EntryNormal)
@@ -98,12 +97,12 @@ public final class RaftMessage {
                 .toByteArray();
     }
 
-    /** An encoded varint field that {@code raftpb} does not define. */
+    /** Returns an encoded varint field that {@code raftpb} does not define. */
     public static byte[] unknownField(int value) {
         return UnknownFieldSet.newBuilder().mergeVarintField(100, value).build().toByteArray();
     }
 
-    /** Whether Raft sends the type only to itself. */
+    /** Returns whether the message type is local to a Raft node. */
     public static boolean isLocal(MessageType type) {
         return switch (type) {
             case MsgHup,
@@ -123,7 +122,7 @@ public final class RaftMessage {
     /**
      * Decodes a message.
      *
-     * @throws IllegalArgumentException if the bytes are not protobuf
+     * @throws IllegalArgumentException if the bytes are not valid protobuf
      */
     public static Message parse(byte[] message) {
         try {
@@ -134,10 +133,10 @@ public final class RaftMessage {
     }
 
     /**
-     * Describes an encoded message, in a text that is equal if and only if all values are. A field that is zero or
-     * empty equals an absent one, because etcd's versions differ in which they write. Unknown fields count.
+     * Returns a canonical text form of an encoded message, including unknown fields. Zero and empty fields are treated
+     * as absent because etcd versions differ in which ones they write.
      *
-     * @throws IllegalArgumentException if the bytes are not protobuf
+     * @throws IllegalArgumentException if the bytes are not valid protobuf
      */
     public static String describe(byte[] message) {
         return TextFormat.shortDebugString(normalize(parse(message)));

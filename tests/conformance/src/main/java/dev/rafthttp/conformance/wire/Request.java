@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The headers of an HTTP request, which may be wrong on purpose. Not for several threads. */
+/** Builds an HTTP request line and headers without validating them. Not thread-safe. */
 public final class Request {
     public static final String FROM = "X-Server-From";
     public static final String TO = "X-Raft-To";
@@ -25,7 +25,7 @@ public final class Request {
         fields.put("Host", "127.0.0.1");
     }
 
-    /** Sets a field, or replaces it. */
+    /** Sets a header, replacing any existing value. */
     public Request with(String name, String value) {
         fields.put(name, value);
         return this;
@@ -36,7 +36,7 @@ public final class Request {
         return this;
     }
 
-    /** The headers on the wire. */
+    /** Returns the encoded request line and headers. */
     byte[] bytes() {
         StringBuilder headers = new StringBuilder(method + " " + path + " HTTP/1.1\r\n");
         fields.forEach(

@@ -5,12 +5,12 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A whole response.
+ * A fully read HTTP response.
  *
- * @param text the body, without white space around it
+ * @param text the body, stripped of surrounding whitespace
  */
 public record Response(Headers headers, String text) {
-    /** Reads a body to its end. */
+    /** Reads the entire body. */
     public static Response of(Headers headers, InputStream body) throws IOException {
         return new Response(headers, new String(body.readAllBytes(), StandardCharsets.UTF_8).strip());
     }

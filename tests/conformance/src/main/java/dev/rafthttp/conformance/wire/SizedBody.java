@@ -4,7 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A body of a known length. */
+/** Reads a fixed-length HTTP body. */
 final class SizedBody extends InputStream {
     private final InputStream in;
     private long left;

@@ -2,9 +2,9 @@ package dev.rafthttp.conformance.wire;
 
 import dev.rafthttp.raftpb.MessageType;
 
-/** The two streams from one member to another. */
+/** The two stream types between a pair of members. */
 public enum StreamKind {
-    /** Carries MsgApp, in msgappv2 frames. */
+    /** Carries MsgApp messages in msgappv2 frames. */
     MSGAPP("/raft/stream/msgapp/", "/raft/stream/msgappv2"),
     /** Carries all other messages. */
     MESSAGE("/raft/stream/message/", "/raft/stream/message");
@@ -17,17 +17,17 @@ public enum StreamKind {
         this.pushPath = pushPath;
     }
 
-    /** Where a member asks another for its messages, in etcd's dialect. */
+    /** Returns the request path in etcd's dialect. */
     public String pullPath(long reader) {
         return pullPrefix + Long.toHexString(reader);
     }
 
-    /** Where a member sends its messages, in the push dialect. */
+    /** Returns the request path in the push dialect. */
     public String pushPath() {
         return pushPath;
     }
 
-    /** What keeps an idle stream alive. */
+    /** Returns the frame that keeps an idle stream alive. */
     public byte[] linkHeartbeat() {
         return switch (this) {
             case MSGAPP -> new byte[] {0};

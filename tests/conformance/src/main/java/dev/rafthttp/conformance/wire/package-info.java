@@ -1,4 +1,4 @@
-/** Bytes of the protocol, written and read without any code of the implementations that are tested. */
+/** Encodes and decodes the wire protocol independently of the implementations under test. */
 @NullMarked
 package dev.rafthttp.conformance.wire;
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class IdsTest {
-    /** Of a real cluster of etcd 3.4.23. */
+    /** The expected IDs come from a real etcd 3.4.23 cluster. */
     @Test
     void shouldDeriveTheIdsThatEtcdDerives() {
         Ids ids = Ids.derived("lab", "http://127.0.0.1:11380", "http://127.0.0.1:11381", "http://127.0.0.1:11382");

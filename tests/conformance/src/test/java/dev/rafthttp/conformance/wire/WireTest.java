@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How the suite compares messages and reads frames. */
 class WireTest {
     private static final byte[] DATA = {1};
 
