@@ -14,14 +14,14 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** What every project does: two members exchange messages on both lanes, in both dialects. */
+/** The smoke test shared by all consumer projects. Two members exchange messages on both lanes in both dialects. */
 public final class TwoMembers {
     private static final MemberId A = MemberId.parse("a");
     private static final MemberId B = MemberId.parse("b");
 
     private TwoMembers() {}
 
-    /** Throws an {@link AssertionError} unless all messages arrive as they were sent. */
+    /** Throws {@link AssertionError} unless all messages arrive unchanged. */
     public static void exchangeMessages() throws InterruptedException {
         for (Dialect dialect : Dialect.values()) {
             BlockingQueue<Message> atB = new LinkedBlockingQueue<>();
@@ -47,13 +47,13 @@ public final class TwoMembers {
         }
     }
 
-    /** Sends again and again, as Raft does: on a busy machine a stream may time out, and lose a message. */
+    /** Retries until the message arrives, as Raft does, because a stream may time out on a busy machine. */
     private static void deliver(Message message, JettyRaftTransport sender, BlockingQueue<Message> inbox)
             throws InterruptedException {
         for (int tries = 0; tries < 60; tries++) {
             inbox.clear();
             sender.send(message);
-            // toString uses protobuf's reflection, which is where versions and modules go wrong.
+            // Compare with toString to exercise protobuf reflection, which exposes version and module conflicts.
             if (message.toString().equals(String.valueOf(inbox.poll(1, TimeUnit.SECONDS)))) {
                 return;
             }
@@ -72,7 +72,7 @@ public final class TwoMembers {
         return transport;
     }
 
-    /** Without streams, the messages would be posted, and much of the library would not run. */
+    /** Waits for both streams. Otherwise messages would use the pipeline and bypass much of the library. */
     private static void awaitStreams(JettyRaftTransport transport) throws InterruptedException {
         for (int tries = 0; !isAttached(transport, Lane.MESSAGE) || !isAttached(transport, Lane.MSGAPP); tries++) {
             if (tries == 6_000) {

@@ -15,22 +15,22 @@ import org.awaitility.core.ConditionFactory;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * A running cluster that starts with three members. It is started from a compose file, and removed with all its data when it is
- * closed. Belongs to one thread, but any thread may use the members' stores.
+ * A cluster of initially three members, started from a compose file. Closing it deletes the containers and their data.
+ * Not thread-safe, although the members' stores are.
  */
 final class Cluster implements AutoCloseable {
     private static final List<String> NAMES = List.of("a", "b", "c");
 
-    /** The member that can be added. */
+    /** Name of the member that {@link #addMember} adds. */
     private static final String JOINER = "d";
 
-    /** The exit status of a node or sidecar whose member was removed. */
+    /** Exit status of a node or sidecar after its member is removed. */
     private static final int EXIT_REMOVED = 3;
 
     /** The initial number of members. */
     static final int SIZE = NAMES.size();
 
-    /** How long a start may take when the images are built. */
+    /** Startup timeout, assuming that the images are already built. */
     private static final Duration START_PATIENCE = Duration.ofMinutes(3);
 
     private final Kind kind;
@@ -41,11 +41,11 @@ final class Cluster implements AutoCloseable {
     private final List<Member> removed = new ArrayList<>();
 
     /**
-     * Prepares a cluster; nothing runs yet.
+     * Creates a cluster without starting it.
      *
-     * @param folder the folder of the compose files
-     * @param timeout the time after which a request to a store is abandoned
-     * @param variables more variables for the compose file, each as {@code NAME=VALUE}
+     * @param folder the directory that contains the compose files
+     * @param timeout the timeout for requests to a store
+     * @param variables additional compose file variables, each as {@code NAME=VALUE}
      */
     Cluster(Kind kind, Path folder, Duration timeout, String... variables) {
         List<String> environment =
@@ -56,9 +56,9 @@ final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Starts the cluster, and waits until it is healthy.
+     * Starts the cluster and waits until it is healthy.
      *
-     * @throws ConditionTimeoutException if it does not become healthy
+     * @throws ConditionTimeoutException if the cluster does not become healthy
      */
     void start() throws InterruptedException {
         compose.up();
@@ -82,7 +82,7 @@ final class Cluster implements AutoCloseable {
         compose.join(kind.node(JOINER));
         Member joiner = member(JOINER, SIZE);
         members.add(joiner);
-        // With one member down, the others have no quorum from the change until the new member responds.
+        // With one member down, the new configuration has no quorum until the new member is up.
         await("start of member " + joiner, START_PATIENCE)
                 .until(() -> joiner.store().term() >= 0);
         await("addition of member " + joiner, START_PATIENCE)
@@ -91,7 +91,7 @@ final class Cluster implements AutoCloseable {
                 .untilAsserted(() -> joiner.store().put("joined", JOINER));
     }
 
-    /** Removes a member from the Raft group, and does not stop its containers. */
+    /** Removes a member from the Raft group and leaves its containers running. */
     void removeMember(Member member, Member through) {
         members.remove(member);
         removed.add(member);
@@ -113,7 +113,7 @@ final class Cluster implements AutoCloseable {
         throw new IllegalStateException(kind.label() + " does not support membership changes");
     }
 
-    /** Describes each node and sidecar that has exited, unless it was killed or has learned of its member's removal. */
+    /** Returns a description of each unexpected container exit. Injected kills and exits after removal are expected. */
     List<String> crashes() {
         List<String> crashes = new ArrayList<>();
         for (Member member : Stream.concat(members.stream(), removed.stream()).toList()) {
@@ -143,12 +143,12 @@ final class Cluster implements AutoCloseable {
         return List.copyOf(members);
     }
 
-    /** The network between the sidecars, or relays. */
+    /** Returns the name of the network that connects the sidecars or relays. */
     String peers() {
         return compose.network("peers");
     }
 
-    /** The member that leads. Waits until there is one. */
+    /** Waits for a leader and returns it. */
     Member leader() throws InterruptedException {
         List<Member> leaders = new ArrayList<>();
         await("leader", START_PATIENCE).until(() -> {
@@ -163,11 +163,10 @@ final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Waits until a write through each member has been acknowledged, and each member has all these writes in its own
-     * copy.
+     * Writes through each member and waits until every write is visible on every member.
      *
-     * @param occasion makes the keys of these writes different from others
-     * @return how long that took
+     * @param occasion a tag that makes the probe keys unique
+     * @return the elapsed time
      */
     Duration awaitHealthy(String occasion, Duration patience) throws InterruptedException {
         long start = System.nanoTime();
@@ -185,7 +184,7 @@ final class Cluster implements AutoCloseable {
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Waits until all copies are equal, and returns one; empty if they do not become equal. */
+    /** Waits for the replicas to converge and returns their state, or empty on timeout. */
     Optional<Replica> awaitEqualReplicas(Duration patience) throws InterruptedException {
         Set<Replica> replicas = new HashSet<>();
         try {
@@ -202,7 +201,9 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    /** A broken cluster responds with errors, and each poll takes the cores from the members, so polls back off. */
+    /**
+     * Returns a condition that ignores request errors and backs off, because polling competes with the members for CPU.
+     */
     static ConditionFactory await(String what, Duration patience) {
         return Awaitility.await(what)
                 .atMost(patience)
@@ -212,7 +213,7 @@ final class Cluster implements AutoCloseable {
                 .ignoreExceptionsMatching(failure -> !(failure instanceof InterruptedException));
     }
 
-    /** Writes the containers' logs into a file. */
+    /** Saves the container logs to a file. */
     void saveLogs(Path log) {
         compose.saveLogs(log);
     }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command {@code rafthttp-cluster}. */
+/** Implements the {@code rafthttp-cluster} command. */
 @Command(
         name = "rafthttp-cluster",
         description =
@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
 final class ClusterCommand implements Callable<Integer> {
     private static final long[] SEEDS = {1, 2, 3};
 
-    /** Long enough for a healthy cluster. It is short, so that a writer does not wait long for a broken one. */
+    /** Enough for a healthy cluster, but short so that writers fail fast during a fault. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
 
     private final Path directory;
@@ -83,7 +83,7 @@ final class ClusterCommand implements Callable<Integer> {
     @Option(names = "--keep", description = "do not remove a cluster that fails, so that you can look at it")
     private boolean keep;
 
-    /** @param directory the directory of the compose files */
+    /** @param directory the directory that contains the compose files */
     ClusterCommand(Path directory, PrintStream out) {
         this.directory = directory;
         this.out = out;
@@ -216,7 +216,7 @@ final class ClusterCommand implements Callable<Integer> {
         return select(all, Scenario::label);
     }
 
-    /** Returns the scenarios that {@code --scenario} names. */
+    /** Returns the scenarios selected by {@code --scenario}. */
     private <T> List<T> select(List<T> all, Function<T, String> label) {
         if (wanted.isEmpty()) {
             return all;

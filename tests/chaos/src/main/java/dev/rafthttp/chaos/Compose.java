@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The containers of one compose file. {@link #close} removes the containers, their networks and their volumes, but not
- * the images.
+ * Manages the containers of one compose file. {@link #close} removes containers, networks and volumes, but keeps the
+ * images.
  */
 final class Compose implements AutoCloseable {
-    /** Building the images from the sources takes some minutes the first time. */
+    /** The first image build takes several minutes. */
     private static final Duration UP_LIMIT = Duration.ofMinutes(20);
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -25,10 +25,10 @@ final class Compose implements AutoCloseable {
     private final List<String> program;
 
     /**
-     * Prepares the containers; nothing is started yet.
+     * Creates a compose project without starting it.
      *
-     * @param environment the variables that the file reads, each as {@code NAME=VALUE}
-     * @param project a name that no other containers have
+     * @param environment the compose file variables, each as {@code NAME=VALUE}
+     * @param project a unique project name
      */
     Compose(Path file, List<String> environment, String project) {
         this.file = file;
@@ -38,8 +38,8 @@ final class Compose implements AutoCloseable {
     }
 
     /**
-     * The program that the environment variable {@code COMPOSE_PROGRAM} names; or else {@code docker compose} or, if docker
-     * has no such plugin, {@code docker-compose}.
+     * Returns {@code $COMPOSE_PROGRAM} if set, otherwise {@code docker compose} if the plugin is installed, otherwise
+     * {@code docker-compose}.
      */
     private static List<String> program() {
         String chosen = System.getenv().getOrDefault("COMPOSE_PROGRAM", "");
@@ -52,18 +52,18 @@ final class Compose implements AutoCloseable {
         return List.of(Command.find("docker-compose").toString());
     }
 
-    /** Removes what an earlier run may have left, and starts the containers. */
+    /** Cleans up after any earlier run and starts the containers. */
     void up() {
         close();
         compose(UP_LIMIT, "up", "--detach");
     }
 
-    /** Starts a service of the profile {@code join}, and the services that it depends on. */
+    /** Starts a service in the {@code join} profile, along with its dependencies. */
     void join(String service) {
         compose(LIMIT, "--profile=join", "up", "--detach", service);
     }
 
-    /** The ID of a service's container. A restart does not change it. */
+    /** Returns the container ID of a service. The ID is stable across restarts. */
     String container(String service) {
         String id = compose(LIMIT, "--profile=join", "ps", "--all", "--quiet", service);
         if (id.isEmpty()) {
@@ -72,12 +72,12 @@ final class Compose implements AutoCloseable {
         return id;
     }
 
-    /** The name that docker gives to a network of the file. */
+    /** Returns the Docker name of a network defined in the compose file. */
     String network(String name) {
         return project + "_" + name;
     }
 
-    /** Writes the containers' logs into a file. */
+    /** Saves the container logs to a file. */
     void saveLogs(Path log) {
         try {
             Files.createDirectories(log.toAbsolutePath().getParent());
@@ -92,7 +92,7 @@ final class Compose implements AutoCloseable {
         compose(LIMIT, "--profile=join", "down", "--volumes", "--remove-orphans", "--timeout", "0");
     }
 
-    /** The command with which a user can control these containers. */
+    /** Returns the command line for managing these containers by hand. */
     @Override
     public String toString() {
         return String.join(" ", command());

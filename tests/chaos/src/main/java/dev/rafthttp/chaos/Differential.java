@@ -27,20 +27,20 @@ import java.util.stream.Stream;
 final class Differential {
     static final List<Kind> KINDS = List.of(Kind.CONTROL, Kind.KV_GO, Kind.KV_SHARDED, Kind.KV_RUST, Kind.KV);
 
-    /** An inconclusive scenario is repeated while the other clusters idle. It fails if no attempt passes. */
+    /** Maximum attempts for an inconclusive scenario. Retries run while the other clusters are idle. */
     private static final int ATTEMPTS = 3;
 
-    /** Long enough for a large value on a busy machine. */
+    /** Allows for writing a large value on a busy machine. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The second compiler of twelve sidecars would keep two cores busy for minutes. */
+    /** Disables C2, which would saturate two cores for minutes across twelve sidecars. */
     private static final String SIDECAR_OPTIONS =
             "SIDECAR_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xmx" + OutageRun.SIDECAR_HEAP_MIB + "m";
 
     /** The MicroRaft node keeps its store, log and snapshot in memory. */
     private static final String NODE_OPTIONS = "NODE_JAVA_OPTS=-Xmx1g";
 
-    /** A Java or Rust process can survive the crash of one of its threads. */
+    /** Detects thread crashes, which do not necessarily terminate a Java or Rust process. */
     private static final Pattern THREAD_CRASH =
             Pattern.compile("OutOfMemoryError|Exception in thread|panicked at|panic serving");
 
@@ -49,7 +49,7 @@ final class Differential {
     private final Lock cores = new ReentrantLock(true);
     private final Map<Kind, Cluster> clusters = new ConcurrentHashMap<>();
 
-    /** @param directory the directory of the compose files */
+    /** @param directory the directory that contains the compose files */
     Differential(Path directory, PrintStream out) {
         this.directory = directory;
         this.out = out;
@@ -64,7 +64,7 @@ final class Differential {
                         .filter(kind -> kind.hasMembershipChanges() || !outage.changesMembers())
                         .toList();
                 if (outage.meanwhile() == Outage.Meanwhile.LARGE_STORE) {
-                    // Each cluster needs several GiB of memory.
+                    // Run sequentially because each cluster needs several GiB of memory.
                     for (Kind kind : capable) {
                         runSideBySide(outage, List.of(kind), matrix);
                     }
@@ -83,7 +83,7 @@ final class Differential {
         List.copyOf(clusters.keySet()).stream()
                 .filter(kind -> !kinds.contains(kind))
                 .forEach(this::discard);
-        // Starting JVMs would starve a cluster that has begun its scenario.
+        // Start all clusters first, so that JVM startup cannot starve a running scenario.
         forEach(kinds, this::start);
         forEach(kinds, kind -> attempt(outage, kind, matrix));
         for (Kind kind : kinds) {

@@ -8,14 +8,13 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Breaks and heals running containers. Any thread. */
+/** Injects and repairs faults in running containers. Thread-safe. */
 final class Docker {
-    /** Much longer than any of these commands takes. */
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private final Set<String> killed = ConcurrentHashMap.newKeySet();
 
-    /** Whether dockerd responds. Fails if docker is not installed. */
+    /** Returns whether dockerd is reachable. Throws if Docker is not installed. */
     static boolean isRunning() {
         return Command.of("docker", "info").timeout(LIMIT).run().status() == 0;
     }
@@ -26,7 +25,7 @@ final class Docker {
         killed.add(container);
     }
 
-    /** Stops a container with SIGTERM, or SIGKILL if it does not stop, and starts it again. */
+    /** Restarts a container. Docker sends SIGTERM, then SIGKILL after a grace period. */
     void restart(String container) {
         docker("restart", container);
     }
@@ -36,7 +35,7 @@ final class Docker {
         killed.remove(container);
     }
 
-    /** Returns the exit status of a container that has exited by itself; empty if it is running or was killed. */
+    /** Returns the exit status of a container, or empty if it is running or was stopped by {@link #kill}. */
     OptionalInt exitStatus(String container) {
         String status = docker("inspect", "--format", "{{if not .State.Running}}{{.State.ExitCode}}{{end}}", container);
         return status.isEmpty() || killed.contains(container)
@@ -44,7 +43,7 @@ final class Docker {
                 : OptionalInt.of(Integer.parseInt(status));
     }
 
-    /** Pauses a container with SIGSTOP: the kernel still accepts connections, but nobody responds. */
+    /** Pauses a container with SIGSTOP. The kernel continues to accept connections. */
     void suspend(String container) {
         docker("kill", "--signal=STOP", container);
     }
@@ -53,17 +52,17 @@ final class Docker {
         docker("kill", "--signal=CONT", container);
     }
 
-    /** Removes a container's interface to a network. Its connections are not closed. */
+    /** Detaches a container from a network without closing its connections. */
     void disconnect(String network, String container) {
         docker("network", "disconnect", network, container);
     }
 
-    /** Gives a container an interface to a network. Its address may be another than before. */
+    /** Attaches a container to a network. Its IP address may change. */
     void connect(String network, String container, String alias) {
         docker("network", "connect", "--alias", alias, network, container);
     }
 
-    /** Drops every packet that a container sends into a network. It still receives packets. */
+    /** Drops all outbound packets from a container to a network. Inbound packets are unaffected. */
     void muteTowards(String network, String container) {
         iptables(container, "--append", "OUTPUT", "--destination", network);
     }

@@ -10,10 +10,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** A client of an etcd member's JSON gateway, where keys and values are in base64, and 64-bit numbers are strings. */
+/** A client for etcd's JSON gateway, which encodes keys and values as Base64 and 64-bit integers as strings. */
 record EtcdStore(Http http, URI url) implements Store {
     private static final String FIRST_KEY = "\0";
-    /** The end of a range that has no end. */
+    /** The {@code range_end} value for an unbounded range. */
     private static final String NO_END = "\0";
 
     @Override
@@ -52,7 +52,7 @@ record EtcdStore(Http http, URI url) implements Store {
         JsonObject range = new JsonObject();
         range.addProperty("key", encoded(from));
         end.ifPresent(given -> range.addProperty("range_end", encoded(given)));
-        // This reads the member's own copy.
+        // Read from the local replica.
         range.addProperty("serializable", true);
         return http.postForAll(url.resolve("/v3/kv/range"), range);
     }

@@ -2,9 +2,9 @@ package dev.rafthttp.chaos;
 
 import java.util.Locale;
 
-/** A fault that is caused at one member, and ended again. */
+/** A fault that can be injected into one member and later healed. */
 enum Fault {
-    /** Kills the process that has the data. It must then recover from its disk. */
+    /** Kills the node, which must then recover from disk. */
     KILL_NODE(
             (cluster, member) -> cluster.docker().kill(member.node()),
             (cluster, member) -> cluster.docker().start(member.node())),
@@ -14,25 +14,22 @@ enum Fault {
             (cluster, member) -> cluster.docker().kill(member.sidecar()),
             (cluster, member) -> cluster.docker().start(member.sidecar())),
 
-    /** Pauses the member's sidecar or relay: its connections stay open, but nothing is sent or read. */
+    /** Pauses the member's sidecar or relay, leaving its connections open. */
     PAUSE_SIDECAR(
             (cluster, member) -> cluster.docker().suspend(member.sidecar()),
             (cluster, member) -> cluster.docker().resume(member.sidecar())),
 
-    /** Pauses the process that has the data. */
+    /** Pauses the node. */
     PAUSE_NODE(
             (cluster, member) -> cluster.docker().suspend(member.node()),
             (cluster, member) -> cluster.docker().resume(member.node())),
 
-    /**
-     * Disconnects the member, as if its cable were pulled: no connection is closed, and it may get another address
-     * afterwards.
-     */
+    /** Simulates an unplugged cable. Connections are not closed, and the member may reconnect with a new address. */
     CUT_NETWORK(
             (cluster, member) -> cluster.docker().disconnect(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().connect(cluster.peers(), member.sidecar(), member.peerHost())),
 
-    /** Cuts one direction: the member receives from the others, but they do not receive from it. */
+    /** Drops the member's outbound packets to its peers while inbound packets still arrive. */
     CUT_ONE_DIRECTION(
             (cluster, member) -> cluster.docker().muteTowards(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().unmuteTowards(cluster.peers(), member.sidecar())),
@@ -42,7 +39,7 @@ enum Fault {
             (cluster, member) -> cluster.docker().isolate(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().rejoin(cluster.peers(), member.sidecar())),
 
-    /** Restarts both processes of the member one after the other, as for an upgrade. The member heals by itself. */
+    /** Restarts the sidecar and then the node, as in an upgrade. Needs no healing. */
     RESTART(
             (cluster, member) -> {
                 cluster.docker().restart(member.sidecar());
@@ -50,13 +47,12 @@ enum Fault {
             },
             (cluster, member) -> {});
 
-    @SuppressWarnings("ImmutableEnumChecker") // Each is a lambda without state.
+    @SuppressWarnings("ImmutableEnumChecker") // Stateless lambdas.
     private final Act injection;
 
     @SuppressWarnings("ImmutableEnumChecker")
     private final Act healing;
 
-    /** Changes a member. */
     @FunctionalInterface
     private interface Act {
         void on(Cluster cluster, Member member);
@@ -75,7 +71,7 @@ enum Fault {
         healing.on(cluster, member);
     }
 
-    /** Whether the fault lasts until it is ended. */
+    /** Returns whether the fault persists until {@link #heal} is called. */
     boolean lasts() {
         return this != RESTART;
     }
@@ -84,7 +80,7 @@ enum Fault {
         return this == KILL_NODE || this == KILL_SIDECAR;
     }
 
-    /** Whether the fault stops the process that serves the member's clients. */
+    /** Returns whether the fault stops the process that serves client requests. */
     boolean stopsNode(Kind kind) {
         return switch (this) {
             case KILL_NODE, PAUSE_NODE, RESTART -> true;
@@ -93,7 +89,7 @@ enum Fault {
         };
     }
 
-    /** The name that users write, such as {@code kill-node}. */
+    /** Returns the command-line name, such as {@code kill-node}. */
     String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -12,15 +12,15 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** Records writes, and decides which final values they permit. Thread-safe. */
+/** Records writes and checks final values against them. Thread-safe. */
 final class History {
-    /** An abandoned write may take effect for this long after its client gave up. */
+    /** How long an abandoned write may still take effect after the client gives up. */
     static final Duration GRACE = Duration.ofSeconds(5);
 
     static final int SMALL_BYTES = 16;
     static final int LARGE_BYTES = 512 << 10;
 
-    /** Random letters, so that compression cannot make a large value small. */
+    /** Random letters, so that large values do not compress well. */
     private static final String PADDING = new Random(1)
             .ints(LARGE_BYTES, 'a', 'z' + 1)
             .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
@@ -33,20 +33,19 @@ final class History {
     private final Map<String, List<Write>> writes = new TreeMap<>();
 
     private record Write(long id, int bytes, long issued, long ended, boolean acknowledged) {
-        /** Whether this write must not take effect after the other one. */
+        /** Returns whether this write must be ordered before {@code other}. */
         boolean precedes(Write other) {
             return other.issued - ended >= (acknowledged ? 0 : GRACE.toNanos());
         }
     }
 
     /**
-     * A value that the writes do not permit.
+     * A stored value that is inconsistent with the history.
      *
-     * @param isLateWrite whether an abandoned write took effect too late, as opposed to the loss of an acknowledged one
+     * @param isLateWrite true if an abandoned write took effect too late, false if an acknowledged write was lost
      */
     record Violation(boolean isLateWrite, String description) {}
 
-    /** The write operation of a store. */
     @FunctionalInterface
     interface Put {
         void put(String key, String value) throws IOException, InterruptedException;
@@ -57,7 +56,7 @@ final class History {
     }
 
     /**
-     * Writes a value that no other write has.
+     * Writes a unique value and records the outcome.
      *
      * @throws IOException if the write was abandoned; it may still take effect
      */
@@ -86,7 +85,7 @@ final class History {
         return List.copyOf(writes.keySet());
     }
 
-    /** Describes why a key must not have a value after all writes have ended; empty if it may. */
+    /** Checks the final value of a key and returns the violation, if any. All writes must have finished. */
     synchronized Optional<Violation> violation(String key, Optional<String> stored) {
         List<Write> all = writes.getOrDefault(key, List.of());
         Optional<Write> newest = all.stream().filter(Write::acknowledged).max(Comparator.comparingLong(Write::issued));

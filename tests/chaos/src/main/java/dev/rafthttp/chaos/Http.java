@@ -15,13 +15,13 @@ import java.time.Duration;
 
 /** Sends HTTP requests to the members' stores. Thread-safe. */
 final class Http {
-    /** How long a copy or digest of the whole store may take. */
+    /** Timeout for requests that read or hash the entire store. */
     private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
 
     private final Duration timeout;
     private final HttpClient client;
 
-    /** @param timeout the time after which a request is abandoned */
+    /** @param timeout the request timeout */
     Http(Duration timeout) {
         this.timeout = timeout;
         this.client = HttpClient.newBuilder()
@@ -35,7 +35,7 @@ final class Http {
         return send(HttpRequest.newBuilder(url).timeout(timeout));
     }
 
-    /** Gets a response that may be long. */
+    /** Like {@link #get}, but with a longer timeout for large responses. */
     HttpResponse<String> getAll(URI url) throws IOException, InterruptedException {
         return send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT));
     }
@@ -48,12 +48,12 @@ final class Http {
         return send(HttpRequest.newBuilder(url).timeout(timeout).DELETE());
     }
 
-    /** Posts JSON, and returns the response, which is also JSON. */
+    /** Posts a JSON object and parses the JSON response. */
     JsonObject post(URI url, JsonObject body) throws IOException, InterruptedException {
         return json(send(HttpRequest.newBuilder(url).timeout(timeout).POST(BodyPublishers.ofString(body.toString()))));
     }
 
-    /** As {@link #post}, for a response that may be long. */
+    /** Like {@link #post}, but with a longer timeout for large responses. */
     JsonObject postForAll(URI url, JsonObject body) throws IOException, InterruptedException {
         return json(
                 send(HttpRequest.newBuilder(url).timeout(LONG_TIMEOUT).POST(BodyPublishers.ofString(body.toString()))));
@@ -64,18 +64,18 @@ final class Http {
     }
 
     /**
-     * A response's body.
+     * Parses the response body as a JSON object.
      *
-     * @throws IOException if the response is an error
+     * @throws IOException if the status is not 2xx
      */
     static JsonObject json(HttpResponse<String> response) throws IOException {
         return JsonParser.parseString(ok(response).body()).getAsJsonObject();
     }
 
     /**
-     * Returns the response if it is not an error.
+     * Returns the response if it was successful.
      *
-     * @throws IOException if it is an error
+     * @throws IOException if the status is not 2xx
      */
     static HttpResponse<String> ok(HttpResponse<String> response) throws IOException {
         if (response.statusCode() / 100 != 2) {

@@ -4,9 +4,9 @@ import java.net.URI;
 import java.util.List;
 import java.util.Locale;
 
-/** The kinds of clusters, each with its compose file and the names of its services. */
+/** The cluster types under test, with their compose files and service names. */
 enum Kind {
-    /** The demo's key-value nodes on MicroRaft, each with a sidecar. */
+    /** MicroRaft key-value nodes from the demo, each with a sidecar. */
     KV("docker-compose.yml", "node", "sidecar") {
         @Override
         Store store(Http http, int member) {
@@ -14,7 +14,7 @@ enum Kind {
         }
     },
 
-    /** The stores of {@code examples/go-raft}, each with a sidecar. */
+    /** Nodes from {@code examples/go-raft}, each with a sidecar. */
     KV_GO("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=go") {
         @Override
         Store store(Http http, int member) {
@@ -22,7 +22,7 @@ enum Kind {
         }
     },
 
-    /** The stores of {@code examples/go-raft/sharded}, each with 64 groups behind one sidecar. */
+    /** Nodes from {@code examples/go-raft/sharded}, each with 64 groups behind one sidecar. */
     KV_SHARDED("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=sharded", "PORT_PREFIX=828") {
         @Override
         Store store(Http http, int member) {
@@ -30,7 +30,7 @@ enum Kind {
         }
     },
 
-    /** The stores of {@code examples/rust-raft}, each with a sidecar. */
+    /** Nodes from {@code examples/rust-raft}, each with a sidecar. */
     KV_RUST("deploy/compose/raft.yml", "node", "sidecar", "RAFT_NODE=rust", "PORT_PREFIX=838") {
         @Override
         Store store(Http http, int member) {
@@ -38,7 +38,10 @@ enum Kind {
         }
     },
 
-    /** The stores of {@code examples/go-raft} on etcd's transport. The node is its own sidecar, so it suffers both kinds of fault. */
+    /**
+     * Nodes from {@code examples/go-raft} on etcd's transport. There is no sidecar, so sidecar faults also target the
+     * node.
+     */
     CONTROL("deploy/compose/control.yml", "node", "node") {
         @Override
         Store store(Http http, int member) {
@@ -58,10 +61,10 @@ enum Kind {
     private final String node;
     private final String sidecar;
 
-    @SuppressWarnings("ImmutableEnumChecker") // It is a List.of.
+    @SuppressWarnings("ImmutableEnumChecker") // Created by List.of.
     private final List<String> environment;
 
-    /** @param environment the variables that the compose file reads, each as {@code NAME=VALUE} */
+    /** @param environment the compose file variables, each as {@code NAME=VALUE} */
     Kind(String file, String node, String sidecar, String... environment) {
         this.file = file;
         this.node = node;
@@ -73,27 +76,27 @@ enum Kind {
         return new RaftStore(http, URI.create("http://127.0.0.1:" + port));
     }
 
-    /** The compose file's name. */
+    /** Returns the path of the compose file, relative to the repository root. */
     String file() {
         return file;
     }
 
-    /** The variables that the compose file reads, each as {@code NAME=VALUE}. */
+    /** Returns the compose file variables, each as {@code NAME=VALUE}. */
     List<String> environment() {
         return environment;
     }
 
-    /** The service that has a member's data. */
+    /** Returns the service name of a member's node. */
     String node(String member) {
         return node + "-" + member;
     }
 
-    /** The service through which a member reaches the others. */
+    /** Returns the service name of a member's sidecar or relay. */
     String sidecar(String member) {
         return sidecar + "-" + member;
     }
 
-    /** The host name in a member's peer URL. */
+    /** Returns the host name in a member's peer URL. */
     String peerHost(String member) {
         return hasSidecars() ? sidecar(member) : "peer-" + member;
     }
@@ -102,12 +105,15 @@ enum Kind {
         return this != CONTROL;
     }
 
-    /** Whether the store can add and remove members. The sharded store's layout is fixed, and the MicroRaft store has no API for it. */
+    /**
+     * Returns whether the store can add and remove members. The sharded store has a fixed layout, and the MicroRaft
+     * store has no membership API.
+     */
     boolean hasMembershipChanges() {
         return this == CONTROL || this == KV_GO || this == KV_RUST;
     }
 
-    /** The number of writes after which the store has compacted its log. The sharded store compacts by size instead. */
+    /** Returns the number of writes that triggers log compaction, or 0 if the store compacts by size. */
     int writesPerSnapshot() {
         return switch (this) {
             case KV -> 5_000;
@@ -116,15 +122,15 @@ enum Kind {
         };
     }
 
-    /** The name in tables, such as {@code kv-go}. */
+    /** Returns the name used in result tables, such as {@code kv-go}. */
     String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /**
-     * Makes a client of a member's store.
+     * Creates a client for a member's store.
      *
-     * @param member its number, from 0
+     * @param member the zero-based member index
      */
     abstract Store store(Http http, int member);
 }

@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** A client of a node of the demo's key-value store, {@code rafthttp node}. */
+/** A client for the demo key-value store, {@code rafthttp node}. */
 record KvNodeStore(Http http, URI url) implements Store {
     private static final int NOT_FOUND = 404;
 
@@ -48,7 +48,7 @@ record KvNodeStore(Http http, URI url) implements Store {
 
     @Override
     public long term() throws IOException, InterruptedException {
-        // The status includes a digest of the whole store.
+        // Use the long timeout because the status includes a digest of the entire store.
         return Http.json(http.getAll(url.resolve("/status"))).get("term").getAsLong();
     }
 }

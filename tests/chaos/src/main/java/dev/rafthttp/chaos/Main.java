@@ -13,15 +13,15 @@ public final class Main {
     private Main() {}
 
     /**
-     * Runs a command line and ends the process.
+     * Runs the command and exits with its status.
      *
-     * @param args the options
+     * @param args the command-line arguments
      */
     public static void main(String[] args) {
         System.exit(run(args, Checkout.root(), System.out, System.err));
     }
 
-    /** Runs a command line, and returns its exit status. */
+    /** Runs the command and returns its exit status. */
     static int run(String[] options, Path directory, PrintStream out, PrintStream err) {
         CommandLine commandLine = new CommandLine(new ClusterCommand(directory, out));
         commandLine

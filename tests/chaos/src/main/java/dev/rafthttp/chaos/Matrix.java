@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The results of the differential tests, by scenario and store. Thread-safe. */
+/** Collects the differential test results by scenario and store. Thread-safe. */
 final class Matrix {
     private final List<Kind> kinds;
     private final List<Outage> rows = new ArrayList<>();
@@ -24,7 +24,7 @@ final class Matrix {
         rows.add(outage);
     }
 
-    /** Records an attempt. The last attempt decides. */
+    /** Records an attempt. The last attempt determines the result. */
     synchronized void add(Outage outage, Kind kind, Verdict verdict) {
         cells.computeIfAbsent(new Cell(outage, kind), any -> new ArrayList<>()).add(verdict);
     }
@@ -37,7 +37,7 @@ final class Matrix {
         return last(verdicts(outage, kind)).isInconclusive();
     }
 
-    /** A failure of the control also counts: it means that the scenario proves nothing about the other stores. */
+    /** Returns whether all scenarios passed. This includes the control, whose failure invalidates the scenario. */
     synchronized boolean isGood() {
         return cells.values().stream().allMatch(verdicts -> last(verdicts).passed());
     }

@@ -3,21 +3,21 @@ package dev.rafthttp.chaos;
 import java.util.List;
 
 /**
- * A scenario of the differential tests: one member is down for 30 s while clients overwrite a few keys.
+ * A differential test scenario in which one member is down for 30 s while clients overwrite a few keys.
  *
- * @param label the name in the table
- * @param ofLeader whether the fault hits the leader rather than a follower
- * @param meanwhile what else happens while the member is down
+ * @param label the name in the result table
+ * @param ofLeader whether the fault targets the leader rather than a follower
+ * @param meanwhile the additional activity during the outage
  */
 record Outage(String label, boolean ofLeader, Fault fault, Meanwhile meanwhile) {
-    /** Scenarios that leave the cluster reusable are first. */
+    /** All scenarios, starting with those that leave the cluster reusable. */
     static final List<Outage> ALL = List.of(
             leader(Fault.KILL_NODE),
             leader(Fault.PAUSE_NODE),
             leader(Fault.KILL_SIDECAR),
             leader(Fault.PAUSE_SIDECAR),
             leader(Fault.PARTITION),
-            // The follower's node keeps running, and forwards proposals that cannot reach the leader.
+            // The follower's node keeps running and forwards proposals that cannot reach the leader.
             follower(Fault.KILL_SIDECAR),
             follower(Fault.PAUSE_SIDECAR),
             follower(Fault.PARTITION),
@@ -32,9 +32,9 @@ record Outage(String label, boolean ofLeader, Fault fault, Meanwhile meanwhile) 
         NOTHING,
         /** A fourth member joins. */
         ADD_MEMBER,
-        /** A fourth member joins, and the follower that is running is removed. */
+        /** A fourth member joins and the healthy follower is removed. */
         REPLACE_MEMBER,
-        /** The member that is down is removed. */
+        /** The failed member is removed. */
         REMOVE_MEMBER,
         /** A few keys are overwritten with 100 MiB of large values. */
         LARGE_VALUES,
@@ -56,7 +56,7 @@ record Outage(String label, boolean ofLeader, Fault fault, Meanwhile meanwhile) 
                 || meanwhile == Meanwhile.REMOVE_MEMBER;
     }
 
-    /** Whether one cluster alone can keep two cores busy. */
+    /** Returns whether a single cluster can saturate two cores in this scenario. */
     boolean isHeavy() {
         return meanwhile == Meanwhile.LARGE_VALUES || meanwhile == Meanwhile.LARGE_STORE;
     }

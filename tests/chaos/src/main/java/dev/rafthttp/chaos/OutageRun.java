@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongFunction;
 
-/** Runs one outage on one healthy cluster, and checks the result. Used once, by one thread. */
+/** Runs one outage on a healthy cluster and verifies the result. Single-use and not thread-safe. */
 final class OutageRun {
-    /** Smaller than the large store. */
+    /** Must be smaller than {@link #LARGE_STORE_MIB}. */
     static final int SIDECAR_HEAP_MIB = 128;
 
     private static final int LARGE_STORE_MIB = 144;
@@ -26,13 +26,16 @@ final class OutageRun {
 
     private static final Duration OUTAGE = Duration.ofSeconds(30);
 
-    /** Longer than any store's election timeout, so that a disruptive member or a late write has had its effect. */
+    /** Exceeds every store's election timeout, so that disruptive elections and late writes have time to appear. */
     private static final Duration SETTLE = Duration.ofSeconds(4);
 
-    /** The pause between a client's writes, which lets five clusters share two cores. */
+    /** Delay between a client's writes, long enough for five clusters to share two cores. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** Keeps a cluster that waits for the cores from taking another snapshot, which would stall its leader. */
+    /**
+     * Write delay in heavy scenarios. Prevents a waiting cluster from taking another snapshot, which would stall its
+     * leader.
+     */
     private static final Duration HEAVY_PAUSE = Duration.ofSeconds(3);
 
     private static final int ENOUGH_WRITES = 4;
@@ -48,7 +51,7 @@ final class OutageRun {
     private int fences;
     private int toleratedLateWrites;
 
-    /** @param cores held during work that would starve the other clusters */
+    /** @param cores the lock to hold during CPU-intensive work that would starve other clusters */
     OutageRun(Outage outage, Cluster cluster, Lock cores) {
         this.outage = outage;
         this.cluster = cluster;
@@ -92,13 +95,16 @@ final class OutageRun {
         }
     }
 
-    /** The members that clients write through. It omits those at which a write can be late with any transport. */
+    /**
+     * Returns the members that clients write through, excluding those that can delay writes regardless of the
+     * transport.
+     */
     private List<Member> serving(Member survivor, Member third) {
         if (outage.meanwhile() == Outage.Meanwhile.LARGE_STORE) {
-            // A follower forwards no proposals while it saves a snapshot, which takes many seconds on a busy machine.
+            // A follower does not forward proposals while saving a snapshot, which is slow on a busy machine.
             return List.of(survivor);
         }
-        // A request can wait in the socket of a paused node.
+        // Requests can sit in the socket buffer of a paused node.
         return outage.fault().stopsNode(cluster.kind()) ? List.of(survivor, third) : cluster.members();
     }
 
@@ -131,7 +137,7 @@ final class OutageRun {
 
     private void repair(Member victim, Member survivor) throws InterruptedException {
         if (outage.changesMembers()) {
-            // The returning member does not know the new one, so it could not follow it.
+            // The recovering member cannot follow a leader that joined while it was down.
             cluster.makeLeader(survivor);
         }
         long before = term(survivor);
@@ -148,7 +154,7 @@ final class OutageRun {
         return Cluster.await("term of member " + member, TIMEOUT).until(member.store()::term, term -> true);
     }
 
-    /** Reads key by key, because a copy of a large store would stall its node. */
+    /** Verifies the final values. Reads one key at a time because dumping a large store would stall the node. */
     private void checkValues() throws InterruptedException {
         cluster.awaitHealthy(outage.label() + "-end", TIMEOUT);
         List<History.Violation> wrong = new ArrayList<>();
@@ -163,7 +169,7 @@ final class OutageRun {
             });
             history.violation(key, values.iterator().next()).ifPresent(wrong::add);
         }
-        // The streams of etcd 3.7 have no read timeout, so they survive a pause or a partition and then deliver old
+        // Streams in etcd 3.7 have no read timeout, so they survive a pause or partition and then deliver stale
         // proposals.
         if (cluster.kind() == Kind.CONTROL && !outage.fault().kills()) {
             toleratedLateWrites =
@@ -180,7 +186,7 @@ final class OutageRun {
         void run() throws InterruptedException;
     }
 
-    /** Runs a phase. If the scenario is heavy, the other clusters idle meanwhile. */
+    /** Runs a phase, holding the CPU lock if the scenario is heavy. */
     private void exclusively(Phase phase) throws InterruptedException {
         if (!outage.isHeavy()) {
             phase.run();

@@ -3,16 +3,15 @@ package dev.rafthttp.chaos;
 import java.time.Duration;
 
 /**
- * What happened to a cluster during one or more faults.
+ * The result of injecting one or more faults into a cluster.
  *
  * @param faults the number of faults
- * @param acknowledged the number of writes that were acknowledged meanwhile
- * @param refused the number of writes that were refused, or got no response in time; clients must expect these
- * @param lost the number of acknowledged writes that are missing at the end; must be 0
- * @param equal whether all replicas were equal after each fault
- * @param healthyAfter the time from the end of a fault until each member accepted writes and had those of the others;
- *     of several faults, the longest
- * @param longestPause the longest time in which no write through any member was acknowledged
+ * @param acknowledged the number of acknowledged writes
+ * @param refused the number of writes that were rejected or timed out, which is normal during a fault
+ * @param lost the number of acknowledged writes missing at the end; must be 0
+ * @param equal whether the replicas converged after each fault
+ * @param healthyAfter the longest time from healing a fault until all members accepted and replicated writes
+ * @param longestPause the longest interval without an acknowledged write
  */
 record Outcome(
         int faults,
@@ -25,10 +24,10 @@ record Outcome(
     /** The target for {@link #healthyAfter}. */
     static final Duration HEALTHY_WITHIN = Duration.ofSeconds(5);
 
-    /** The outcome before the first fault. */
+    /** The empty outcome, before any fault. */
     static final Outcome NONE = new Outcome(0, 0, 0, 0, true, Duration.ZERO, Duration.ZERO);
 
-    /** The outcome of this and another together. */
+    /** Merges this outcome with another. */
     Outcome and(Outcome next) {
         return new Outcome(
                 faults + next.faults,
@@ -40,12 +39,12 @@ record Outcome(
                 max(longestPause, next.longestPause));
     }
 
-    /** Whether no acknowledged write is lost, and the replicas are equal. */
+    /** Returns whether the replicas converged without losing an acknowledged write. */
     boolean isSafe() {
         return lost == 0 && equal;
     }
 
-    /** Whether the cluster also became healthy in time. */
+    /** Returns whether the cluster recovered within {@link #HEALTHY_WITHIN}. */
     boolean isPrompt() {
         return healthyAfter.compareTo(HEALTHY_WITHIN) <= 0;
     }

@@ -13,10 +13,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
 /**
- * A workload that exposes late writes. Thread-safe.
+ * A workload that detects late writes. Thread-safe.
  *
- * <p>Each client overwrites a few keys of its own. Further writes would hide a late one, so a client replaces a key when it
- * abandons a write to it. After {@link History#GRACE} the old key receives one last write, its fence, which must survive.
+ * <p>Each client repeatedly overwrites a few private keys. After abandoning a write, the client switches to a new key,
+ * because further writes would mask a late one. After {@link History#GRACE}, the old key receives a final write, called
+ * the fence, which must survive.
  */
 final class Overwrites implements AutoCloseable {
     private static final int CLIENTS_PER_MEMBER = 2;
@@ -36,14 +37,14 @@ final class Overwrites implements AutoCloseable {
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final ExecutorService writers = Executors.newCachedThreadPool();
 
-    /** @param fenceStore a member that stays available */
+    /** @param fenceStore the store of a member that remains available */
     Overwrites(String prefix, History history, Store fenceStore) {
         this.prefix = prefix;
         this.history = history;
         this.fenceStore = fenceStore;
     }
 
-    /** Creates clients that write through the members. Stop them before closing this workload. */
+    /** Creates clients that write through the given members. Stop the clients before closing this workload. */
     List<WriteLoad.Client> clients(List<Member> members) {
         return members.stream()
                 .flatMap(member -> Stream.generate(() -> client(member.store())).limit(CLIENTS_PER_MEMBER))
@@ -65,8 +66,9 @@ final class Overwrites implements AutoCloseable {
     }
 
     /**
-     * Injects a fault during a burst of writes that do not wait for each other. A failed leader receives proposals only until
-     * the next election, and the clients may spend all that time waiting for writes that it had already read.
+     * Injects a fault during a burst of concurrent writes. The burst is necessary because a failed leader receives
+     * proposals only until the next election, and the regular clients may be blocked on earlier writes for that whole
+     * period.
      */
     void burstAround(Runnable fault, List<Member> members) throws InterruptedException {
         AtomicInteger writes = new AtomicInteger();
@@ -114,12 +116,12 @@ final class Overwrites implements AutoCloseable {
                 TimeUnit.NANOSECONDS);
     }
 
-    /** The number of abandoned writes that have an acknowledged fence. */
+    /** Returns the number of acknowledged fences. */
     int fences() {
         return fences.get();
     }
 
-    /** Cancels the remaining fences, and waits until the history is complete. */
+    /** Cancels pending fences and waits for in-flight writes to be recorded. */
     @Override
     public void close() {
         timer.shutdownNow();

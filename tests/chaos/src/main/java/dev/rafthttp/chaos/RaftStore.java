@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A client of a store in {@code examples/}. Each read is an entry of the log, too, and gets what the member that is asked
- * has when it applies that entry. So it shows this member's own copy, with every write before the read.
- * Only the sharded store returns its whole copy as it is, perhaps behind.
+ * A client for the stores in {@code examples/}. Reads go through the Raft log and return the member's local state when
+ * it applies the entry, so they reflect all earlier writes. The exception is a full dump of the sharded store, which
+ * may be stale.
  */
 record RaftStore(Http http, URI url) implements Store {
-    /** Copies with the same entries are equal, because the tests write each key once. */
+    /** The tests write each key once, so comparing entries is sufficient. */
     private static final long NO_POSITION = 0;
 
     @Override
@@ -23,7 +23,7 @@ record RaftStore(Http http, URI url) implements Store {
         Http.ok(http.put(url.resolve("/kv/" + key), value));
     }
 
-    /** The store does not tell an empty value from none. */
+    /** Reads a key. The store does not distinguish an empty value from a missing key. */
     @Override
     public Optional<String> get(String key) throws IOException, InterruptedException {
         HttpResponse<String> response = Http.ok(http.get(url.resolve("/kv/" + key)));
@@ -60,7 +60,7 @@ record RaftStore(Http http, URI url) implements Store {
         Http.ok(http.delete(url.resolve("/members/" + member.name())));
     }
 
-    /** Starts a leadership transfer, and does not wait for its result. */
+    /** Starts a leadership transfer without waiting for it to complete. */
     void transferLeadership(Member to) throws IOException, InterruptedException {
         Http.ok(http.put(url.resolve("/leader/" + to.name()), ""));
     }

@@ -5,7 +5,7 @@ import java.util.Map;
 /**
  * A member's copy of the store.
  *
- * @param position the number of the last change in this copy. Two copies with the same position must be equal
+ * @param position the index of the last applied change; replicas at the same position must be equal
  * @param entries all keys and values
  */
 record Replica(long position, Map<String, String> entries) {}

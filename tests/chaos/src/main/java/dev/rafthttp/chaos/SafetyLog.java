@@ -8,11 +8,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What the sidecars or relays wrote into their logs about Raft's safety. The logs are those of all containers, and have
- * the lines from before each restart, too.
+ * The safety checker's findings, extracted from the combined container logs across all restarts.
  *
- * @param checkers how often a sidecar or relay began to check
- * @param violations the lines that tell of a violation
+ * @param checkers the number of times a sidecar or relay started its checker
+ * @param violations the log lines that report a violation
  */
 record SafetyLog(long checkers, List<String> violations) {
     static final String CHECKED = "Raft's safety is checked";
@@ -34,7 +33,7 @@ record SafetyLog(long checkers, List<String> violations) {
         }
     }
 
-    /** Whether all members were checked, so that no violation means something. */
+    /** Returns whether all members ran a checker. Otherwise, the absence of violations proves nothing. */
     boolean isWhole() {
         return checkers >= Cluster.SIZE;
     }

@@ -6,23 +6,23 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Several faults, one after the other. */
+/** A sequence of faults. */
 interface Scenario {
 
-    /** The name in the table. */
+    /** Returns the name used in the result table. */
     String label();
 
-    /** Chooses the next fault. It is chosen just before it begins, because it may depend on who leads then. */
+    /** Returns the next step. Called just before the step runs because the target may depend on the current leader. */
     Step step(Cluster cluster, int number) throws InterruptedException;
 
-    /** The number of faults. */
+    /** Returns the number of steps. */
     int steps();
 
     /**
-     * Causes all faults. The cluster is healthy before and after each.
+     * Runs all steps. The cluster is healthy before and after each one.
      *
-     * @param name makes the keys that are written different from others
-     * @param out gets a line for each fault
+     * @param name a unique prefix for the written keys
+     * @param out receives one progress line per fault
      * @throws ConditionTimeoutException if the cluster does not recover
      */
     default Outcome run(Cluster cluster, String name, PrintStream out) throws InterruptedException {
@@ -43,7 +43,7 @@ interface Scenario {
         return all;
     }
 
-    /** One fault at the member that leads, because its loss has the worst effect. */
+    /** Returns a scenario that injects one fault into the leader, where it is most disruptive. */
     static Scenario ofTheLeader(Fault fault) {
         return new Scenario() {
             @Override
@@ -63,7 +63,7 @@ interface Scenario {
         };
     }
 
-    /** Restarts each member in turn. */
+    /** Returns a scenario that restarts each member in turn. */
     static Scenario rollingRestart() {
         return new Scenario() {
             @Override
@@ -83,7 +83,7 @@ interface Scenario {
         };
     }
 
-    /** Random faults at random members. The same seed gives the same faults. */
+    /** Returns a scenario that injects random faults into random members, as determined by the seed. */
     static Scenario random(long seed, int faults) {
         List<Choice> choices = choices(seed, faults);
         return new Scenario() {
@@ -105,10 +105,10 @@ interface Scenario {
         };
     }
 
-    /** A fault, and the number of the member, from 0. */
+    /** A fault and the zero-based index of its target member. */
     record Choice(Fault fault, int member) {}
 
-    /** The faults that a seed gives. */
+    /** Generates the fault sequence for a seed. */
     static List<Choice> choices(long seed, int count) {
         Random random = new Random(seed);
         Fault[] faults = Fault.values();

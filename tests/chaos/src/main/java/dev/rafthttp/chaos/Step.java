@@ -11,38 +11,34 @@ import java.util.Optional;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * One fault at one member while clients write. The cluster is healthy before and after it; then the writes are checked.
+ * Injects one fault into one member under write load, waits for recovery, and verifies the writes.
  *
- * @param fault the fault
- * @param member the member that has the fault
+ * @param fault the fault to inject
+ * @param member the target member
  */
 record Step(Fault fault, Member member) {
     private static final int CLIENTS_PER_MEMBER = 2;
 
-    /** Between two writes of one client. Without it, the clients would use all processors. */
+    /** Delay between a client's writes, which keeps the clients from saturating the CPU. */
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    /** Leaves the cores to a member that starts. */
+    /** Write delay during recovery, which leaves CPU time for the restarting member. */
     private static final Duration SLOW_PAUSE = Duration.ofMillis(200);
 
-    /** This number of writes must succeed before the fault, and again while the member is broken. */
+    /** Number of writes that must succeed before the fault, and again during it. */
     private static final int ENOUGH_WRITES = 20;
 
-    /** How long a fault lasts at least: long enough for the others to notice that a leader is missing. */
+    /** Minimum fault duration, long enough for the followers to detect a lost leader. */
     private static final Duration BROKEN = Duration.ofSeconds(2);
 
-    /**
-     * How long to wait for a recovery before the step fails. The target is shorter; the table shows whether it was
-     * reached.
-     */
+    /** Recovery timeout. The table separately reports recoveries that miss the shorter target. */
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     /**
-     * Causes the fault, ends it, and checks the result.
+     * Injects the fault, heals it, and verifies the result.
      *
-     * @param name makes the keys that are written different from others
-     * @throws ConditionTimeoutException if the cluster accepts no writes without the member, or does not become healthy
-     *     again
+     * @param name a unique prefix for the written keys
+     * @throws ConditionTimeoutException if the cluster accepts no writes during the fault or does not recover
      */
     Outcome run(Cluster cluster, String name) throws InterruptedException {
         AcknowledgedWrites acknowledged = new AcknowledgedWrites();
@@ -84,7 +80,7 @@ record Step(Fault fault, Member member) {
         return clients;
     }
 
-    /** Counts the acknowledged writes that are missing. If the replicas differ, all of them count as missing. */
+    /** Returns the number of lost acknowledged writes. If the replicas differ, all writes count as lost. */
     static long lost(AcknowledgedWrites written, Optional<Replica> agreed) {
         return written.lostIn(agreed.map(Replica::entries).orElse(Map.of())).size();
     }

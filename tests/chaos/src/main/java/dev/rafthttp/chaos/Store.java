@@ -3,25 +3,27 @@ package dev.rafthttp.chaos;
 import java.io.IOException;
 import java.util.Optional;
 
-/** One member of a replicated store, as a client sees it. Thread-safe. */
+/** A client for one member of a replicated store. Thread-safe. */
 interface Store {
 
     /**
-     * Writes through this member, whichever member leads, and returns when the write has been acknowledged.
+     * Writes through this member, which need not be the leader, and waits for the acknowledgement.
      *
-     * @throws IOException if the write was refused, or there was no response; it may then have taken place
+     * @throws IOException if the write was rejected or timed out; it may still have been applied
      */
     void put(String key, String value) throws IOException, InterruptedException;
 
-    /** Reads from this member's own copy, which may be older than that of the leader. */
+    /** Reads a key from the local replica, which may lag behind the leader. */
     Optional<String> get(String key) throws IOException, InterruptedException;
 
-    /** Reads this member's whole copy. */
+    /** Reads the entire local replica. */
     Replica replica() throws IOException, InterruptedException;
 
-    /** Whether this member considers itself the leader. */
+    /** Returns whether this member considers itself the leader. */
     boolean isLeader() throws IOException, InterruptedException;
 
-    /** This member's Raft term. For a store with several groups, a number that grows with the term of each group. */
+    /**
+     * Returns this member's Raft term. With multiple groups, returns a counter that increases with any group's term.
+     */
     long term() throws IOException, InterruptedException;
 }

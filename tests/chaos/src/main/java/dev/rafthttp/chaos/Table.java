@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The table of all results, as in docs/design/cluster-tests.md. */
+/** Collects the results and prints the table shown in docs/design/cluster-tests.md. */
 final class Table {
     private static final double MILLIS_A_SECOND = 1e3;
 
@@ -39,7 +39,7 @@ final class Table {
         }
     }
 
-    /** Adds what the safety checkers of a cluster found in all its scenarios. */
+    /** Adds the safety checker's findings for all scenarios run on a cluster. */
     void add(Kind kind, SafetyLog found) {
         safety.add(kind.label() + ": " + found.violations().size() + " violations of Raft's safety");
         found.violations().forEach(line -> problems.add(kind.label() + ": " + line));
@@ -48,7 +48,7 @@ final class Table {
         }
     }
 
-    /** Adds a scenario that failed before its end. */
+    /** Records a scenario that did not complete. */
     void addFailure(Kind kind, String what, Exception failure) {
         problems.add(kind.label() + " " + what + ": " + failure.getMessage());
     }
@@ -66,8 +66,8 @@ final class Table {
     }
 
     /**
-     * Whether all scenarios reached their ends, nothing was lost, and the members violated no safety property. Times do not
-     * count, because they depend on the machine.
+     * Returns whether all scenarios completed without data loss or safety violations. Recovery times are ignored
+     * because they depend on the machine.
      */
     boolean isGood() {
         return problems.isEmpty();

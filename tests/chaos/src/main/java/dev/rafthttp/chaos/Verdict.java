@@ -7,11 +7,11 @@ import java.util.stream.Stream;
 /**
  * The result of one outage on one cluster.
  *
- * @param violations findings that a busy machine does not explain
- * @param toleratedLateWrites the number of late writes that are expected of the control
- * @param suspicions findings that a starved process can also cause, such as an election
- * @param healthyAfter the time from the repair until every member accepted writes and had those of the others
- * @param fences the number of abandoned writes that would have been detected had they taken effect after the repair
+ * @param violations findings that cannot be explained by machine load
+ * @param toleratedLateWrites the number of late writes tolerated because the cluster is the control
+ * @param suspicions findings that CPU starvation can also cause, such as an election
+ * @param healthyAfter the time from the repair until all members accepted and replicated writes
+ * @param fences the number of abandoned writes that were checked for taking effect after the repair
  */
 record Verdict(
         List<String> violations, int toleratedLateWrites, List<String> suspicions, Duration healthyAfter, int fences) {
@@ -19,7 +19,7 @@ record Verdict(
         return findings().isEmpty();
     }
 
-    /** Whether only a repetition on a quieter machine can decide. */
+    /** Returns whether the scenario must be retried under less load to get a result. */
     boolean isInconclusive() {
         return violations.isEmpty() && !suspicions.isEmpty();
     }

@@ -1,4 +1,4 @@
-/** Breaks the clusters of the compose files, one fault at a time, and checks that no acknowledged write is lost. */
+/** Injects faults into Docker Compose clusters and verifies that no acknowledged write is lost. */
 @NullMarked
 package dev.rafthttp.chaos;
 

@@ -19,12 +19,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.yaml.snakeyaml.Yaml;
 
-/** Whether what users have installed reads the compose files, and the files have what the cluster tests break. */
+/** Verifies that common Compose versions accept the compose files and that the files define the required services. */
 @Tag("chaos")
 class ComposeFilesIT {
     private static final Path ROOT = Checkout.root();
 
-    /** Debian's docker-compose 1.29, and the current one. */
+    /** Covers Debian's docker-compose 1.29 and the current Compose plugin. */
     static Stream<Arguments> programsAndFiles() {
         return Stream.of("docker-compose", "docker compose")
                 .flatMap(program -> Stream.of(Kind.values()).map(kind -> Arguments.of(program, kind)));

@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The check for lost writes can fail. No healthy cluster shows that. */
+/** Verifies that lost writes are detected, which runs against a healthy cluster never exercise. */
 class LostWritesTest {
     private final AcknowledgedWrites written = new AcknowledgedWrites();
 

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The writes that a store has acknowledged, and so must keep. Each key is written once. Thread-safe. */
+/** Tracks the acknowledged writes that a store must retain. Each key is written once. Thread-safe. */
 public final class AcknowledgedWrites {
     private final Map<String, String> values = new ConcurrentHashMap<>();
 
-    /** Records a write. Fails if the key was written before. */
+    /** Records a write. Throws if the key was already written. */
     public void add(String key, String value) {
         if (values.put(key, value) != null) {
             throw new IllegalArgumentException("key " + key + " was written twice");
@@ -19,7 +19,7 @@ public final class AcknowledgedWrites {
         return values.size();
     }
 
-    /** The keys that are missing from a store's contents or have another value there, sorted. */
+    /** Returns the keys that are missing from {@code stored} or have a different value, in sorted order. */
     public List<String> lostIn(Map<String, String> stored) {
         return values.entrySet().stream()
                 .filter(write -> !write.getValue().equals(stored.get(write.getKey())))

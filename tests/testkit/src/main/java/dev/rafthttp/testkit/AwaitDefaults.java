@@ -6,14 +6,15 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Lets every test look at once for what it waits for, and again after 10 ms; Awaitility's own are 100 ms, a third of the time
- * of all tests together. The pauses grow during a long wait, because each look takes the cores from what is awaited. Found by JUnit by itself, in every module with the testkit.
+ * Configures Awaitility to poll immediately and then every 10 ms. Its default of 100 ms accounted for a third of the
+ * total test time. The interval grows during long waits because polling competes for CPU. JUnit registers this
+ * extension automatically in every module that uses the testkit.
  */
 public final class AwaitDefaults implements BeforeAllCallback {
     private static final long FIRST_PAUSE_MILLIS = 10;
     private static final long LONGEST_PAUSE_MILLIS = 100;
 
-    /** What is late on a busy machine is not wrong. Awaitility's own is 10 s. */
+    /** Awaitility's default of 10 s is too short for a busy machine. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Override

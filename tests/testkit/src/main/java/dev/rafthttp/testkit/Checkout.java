@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The source tree that is being tested, wherever the test's module is in it. */
+/** Locates the source tree under test from any module. */
 public final class Checkout {
     private static final Path ROOT = rootAbove(codeSource())
             .or(() -> rootAbove(Path.of("").toAbsolutePath()))
@@ -15,17 +15,20 @@ public final class Checkout {
 
     private Checkout() {}
 
-    /** The absolute path of the directory that has the parent pom. */
+    /** Returns the absolute path of the directory that contains the parent POM. */
     public static Path root() {
         return ROOT;
     }
 
-    /** The absolute path of a file in the checkout, such as {@code docs/reference/metrics.md}. */
+    /** Resolves a repository-relative path, such as {@code docs/reference/metrics.md}. */
     public static Path resolve(String path) {
         return ROOT.resolve(path);
     }
 
-    /** The current commit, marked if a file has changed outside {@code docs}, where the benchmarks write their results. */
+    /**
+     * Returns the current commit, with a {@code -dirty} suffix if files have changed. Ignores {@code docs}, where the
+     * benchmarks write their results.
+     */
     public static String commit() {
         String commit =
                 Command.of("git", "describe", "--always").in(ROOT).check().strip();

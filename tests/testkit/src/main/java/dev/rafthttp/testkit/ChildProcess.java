@@ -18,9 +18,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A process that {@link Command} has started. It is killed with its descendants when it is closed, or when this JVM ends. Any thread. */
+/**
+ * A process started by {@link Command}. The process and its descendants are killed on close or when this JVM exits.
+ * Thread-safe.
+ */
 public final class ChildProcess implements AutoCloseable {
-    /** For a start or an end. On a busy machine a JVM may need half a minute for either. */
+    /** Timeout for startup and shutdown. A JVM can take 30 s for either on a busy machine. */
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
@@ -42,7 +45,7 @@ public final class ChildProcess implements AutoCloseable {
         process.onExit().thenAccept(RUNNING::remove);
     }
 
-    /** For its pipes, its handle and its exit status. */
+    /** Returns the underlying process. */
     public Process process() {
         return process;
     }
@@ -55,21 +58,21 @@ public final class ChildProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** All that it has written to its log so far; empty if it has none. */
+    /** Returns the current contents of the log file, or an empty string if there is none. */
     public String output() {
         return log == null ? "" : read(log);
     }
 
     static String read(Path file) {
         try {
-            // Not readString, which fails on a character that is only half written.
+            // Files.readString would fail on a partially written character.
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Waits until {@code GET /healthz} of its API succeeds. Fails at once, with its output, if it ends before. */
+    /** Waits until {@code GET /healthz} succeeds. Fails immediately with the process output if the process exits. */
     public ChildProcess awaitHealthy(URI api) {
         HttpClient client = HttpClient.newHttpClient();
         HttpRequest health = HttpRequest.newBuilder(api.resolve("/healthz"))
@@ -87,7 +90,7 @@ public final class ChildProcess implements AutoCloseable {
         return this;
     }
 
-    /** Waits for it to end by itself, and returns whether it has. */
+    /** Returns whether the process exits within the timeout. */
     public boolean endsWithin(Duration limit) {
         try {
             return process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
@@ -98,9 +101,9 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Waits for it to end by itself, and returns its exit status.
+     * Waits for the process to exit and returns its status.
      *
-     * @throws Command.FailedException with its output, if it has not ended in time
+     * @throws Command.FailedException on timeout; the message includes the process output
      */
     public int awaitExit(Duration limit) {
         if (!endsWithin(limit)) {
@@ -110,16 +113,16 @@ public final class ChildProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** Sends SIGTERM, and returns its exit status when it has ended. Fails if it does not end. */
+    /** Sends SIGTERM, waits for the process to exit, and returns its status. Throws on timeout. */
     public int terminate() {
         process.destroy();
         return awaitExit(PATIENCE);
     }
 
-    /** Sends SIGKILL to it and its descendants, and returns when it has ended. */
+    /** Sends SIGKILL to the process and its descendants and waits for the process to exit. */
     public void kill() {
         killTree(process);
-        // Not interruptible: this also cleans up after a test's timeout.
+        // Wait uninterruptibly because this also runs as cleanup after a test timeout.
         process.onExit().orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
     }
 
@@ -131,7 +134,7 @@ public final class ChildProcess implements AutoCloseable {
         }
     }
 
-    /** Sends SIGSTOP. The kernel still accepts its connections, and nobody responds. */
+    /** Sends SIGSTOP. The kernel continues to accept connections for the process. */
     public void suspend() {
         Command.of("kill", "-STOP", pid()).check();
     }
@@ -141,7 +144,7 @@ public final class ChildProcess implements AutoCloseable {
         Command.of("kill", "-CONT", pid()).check();
     }
 
-    /** As {@link #kill}. */
+    /** Equivalent to {@link #kill}. */
     @Override
     public void close() {
         kill();

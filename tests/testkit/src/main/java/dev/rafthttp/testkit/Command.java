@@ -12,26 +12,26 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A program to run: to its end with a timeout, or in the background as a {@link ChildProcess}. A program that is not installed
- * fails the test. A builder for one thread.
+ * Builds a command line and runs it, either to completion with a timeout or in the background as a {@link
+ * ChildProcess}. A missing program fails the test. Not thread-safe.
  */
 public final class Command {
     private final ProcessBuilder builder;
     private Duration timeout = Duration.ofMinutes(2);
 
     /**
-     * How a program ended.
+     * The exit status and output of a finished command.
      *
-     * @param stdout all that it printed there, decoded as UTF-8
+     * @param stdout the standard output, decoded as UTF-8
      */
     public record Result(int status, String stdout, String stderr) {
-        /** Both outputs, one after the other. */
+        /** Returns standard output followed by standard error. */
         public String output() {
             return stdout + stderr;
         }
     }
 
-    /** A program could not be started, did not end in time, or ended with a status other than 0. */
+    /** Thrown when a command cannot be started, times out, or exits with a nonzero status. */
     public static final class FailedException extends RuntimeException {
         FailedException(String message) {
             super(message);
@@ -46,12 +46,12 @@ public final class Command {
         builder = new ProcessBuilder(words);
     }
 
-    /** The program and its arguments. Each is converted with {@code toString}, so paths and URLs can be given as they are. */
+    /** Creates a command from a program and its arguments, converting each with {@code toString}. */
     public static Command of(Object... words) {
         return of(List.of(words));
     }
 
-    /** As {@link #of(Object...)}. */
+    /** See {@link #of(Object...)}. */
     public static Command of(List<?> words) {
         return new Command(words.stream().map(Object::toString).toList());
     }
@@ -59,7 +59,7 @@ public final class Command {
     /**
      * Finds a program on the PATH.
      *
-     * @throws FailedException if it is not there
+     * @throws FailedException if the program is not found
      */
     public static Path find(String program) {
         return Stream.of(System.getenv("PATH").split(File.pathSeparator))
@@ -69,7 +69,7 @@ public final class Command {
                 .orElseThrow(() -> new FailedException(program + " is not on the PATH: .ci/install installs it"));
     }
 
-    /** The program and its arguments, for a command that runs this one, such as {@code nsenter}. */
+    /** Returns the program and its arguments, for use with a wrapper such as {@code nsenter}. */
     public List<String> words() {
         return builder.command();
     }
@@ -80,19 +80,19 @@ public final class Command {
         return this;
     }
 
-    /** Adds a variable to the environment that is inherited from this process. */
+    /** Adds a variable to the inherited environment. */
     public Command env(String name, Object value) {
         builder.environment().put(name, value.toString());
         return this;
     }
 
-    /** Adds variables to the environment that is inherited from this process. */
+    /** Adds variables to the inherited environment. */
     public Command env(Map<String, String> variables) {
         builder.environment().putAll(variables);
         return this;
     }
 
-    /** Empties the environment. Call it before {@link #env}. */
+    /** Clears the environment. Must be called before {@link #env}. */
     public Command withoutInheritedEnv() {
         builder.environment().clear();
         return this;
@@ -104,22 +104,22 @@ public final class Command {
         return this;
     }
 
-    /** Reads standard input from a file. By default it is empty for {@link #run}, and a pipe for {@link #start}. */
+    /** Redirects standard input from a file. By default, it is empty for {@link #run} and a pipe for {@link #start}. */
     public Command stdin(Path file) {
         builder.redirectInput(file.toFile());
         return this;
     }
 
-    /** Sets how long {@link #run} waits. The default is two minutes. */
+    /** Sets the timeout for {@link #run}. The default is two minutes. */
     public Command timeout(Duration limit) {
         timeout = limit;
         return this;
     }
 
     /**
-     * Runs the program to its end, whatever its status.
+     * Runs the command to completion without checking its exit status.
      *
-     * @throws FailedException if it cannot be started, or has not ended in time. It is killed then
+     * @throws FailedException if the command cannot be started, or times out and is killed
      */
     public Result run() {
         try {
@@ -143,9 +143,9 @@ public final class Command {
     }
 
     /**
-     * Runs the program to its end, and returns its standard output.
+     * Runs the command to completion and returns its standard output.
      *
-     * @throws FailedException as {@link #run}, or with all that it printed if its status is not 0
+     * @throws FailedException if {@link #run} fails or the exit status is nonzero
      */
     public String check() {
         Result result = run();
@@ -156,31 +156,31 @@ public final class Command {
         return result.stdout();
     }
 
-    /** Starts the program, and appends both of its outputs to a file. */
+    /** Starts the command and appends its standard output and standard error to a file. */
     public ChildProcess start(Path log) {
         builder.redirectErrorStream(true).redirectOutput(Redirect.appendTo(log.toFile()));
         return new ChildProcess(launch(), toString(), log);
     }
 
-    /** Starts the program with its standard output as a pipe of {@link ChildProcess#process}. Its errors go to those of this JVM. */
+    /** Starts the command with standard output piped to {@link ChildProcess#process} and standard error inherited. */
     public ChildProcess startPiped() {
         builder.redirectErrorStream(false).redirectOutput(Redirect.PIPE).redirectError(Redirect.INHERIT);
         return new ChildProcess(launch(), toString(), null);
     }
 
-    /** As {@link #startPiped()}, with its errors in a file, which is its {@link ChildProcess#output}. */
+    /** Like {@link #startPiped()}, but writes standard error to the file that {@link ChildProcess#output} reads. */
     public ChildProcess startPiped(Path errors) {
         builder.redirectErrorStream(false).redirectOutput(Redirect.PIPE).redirectError(errors.toFile());
         return new ChildProcess(launch(), toString(), errors);
     }
 
-    /** Starts the program with both outputs going to one pipe, which blocks when it is full. */
+    /** Starts the command with standard output and standard error merged into one pipe, which blocks when full. */
     public ChildProcess startUnread() {
         builder.redirectErrorStream(true).redirectOutput(Redirect.PIPE);
         return new ChildProcess(launch(), toString(), null);
     }
 
-    /** Starts the program with the outputs of this JVM. For command-line rigs; in a test, Maven needs standard output. */
+    /** Starts the command with inherited output streams. Do not use this in tests, where Maven owns standard output. */
     public ChildProcess startInherited() {
         builder.redirectErrorStream(false).redirectOutput(Redirect.INHERIT).redirectError(Redirect.INHERIT);
         return new ChildProcess(launch(), toString(), null);
@@ -196,7 +196,7 @@ public final class Command {
 
     @Override
     public String toString() {
-        // A class path is longer than any screen, and explains nothing.
+        // Omit the class path, which is long and rarely useful.
         return String.join(" ", builder.command()).replaceAll(" -cp \\S+", "");
     }
 }

@@ -8,42 +8,39 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a fuzz target fail if an input costs more than its length explains. Counted are the CPU time and the allocated
- * bytes of this thread, in which no other process has a say.
+ * Fails a fuzz target whose resource use is disproportionate to the input length. Measures the CPU time and allocations
+ * of the current thread, which are independent of machine load.
  */
 public final class Cost {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    /** Up to this length an input is repeated, so that work that grows with the square of it shows. */
+    /** Inputs are repeated up to this length to expose quadratic behavior. */
     private static final int LONG_BYTES = 64 << 10;
 
-    /** One of so many inputs is repeated; of the corpus, which {@link FuzzCorpus} reads, each is. */
+    /** One in this many generated inputs is repeated. {@link FuzzCorpus} repeats every corpus input. */
     private static final int RARELY = 1024;
 
     /**
-     * What {@code .ci/fuzz} gives a long input: ten times what the slowest target takes, and a fraction of what its
-     * square would take. Unlimited in a build, whose tests run in a JVM that is still cold.
+     * CPU limit per input. {@code .ci/fuzz} sets it to ten times the cost of the slowest target, well below quadratic
+     * cost. Effectively unlimited in regular builds, where the JVM is cold.
      */
     private static final long MOST_NANOS = TimeUnit.MILLISECONDS.toNanos(Long.getLong("fuzz.cpuMillis", 3_600_000));
 
-    /** What Jazzer puts into the classes allocates, too: up to 30 times as much as they do themselves. */
+    /** Allowance for Jazzer's instrumentation, which can allocate up to 30 times as much as the code under test. */
     private static final int INSTRUMENTED = Long.getLong("fuzz.cpuMillis") == null ? 1 : 10;
 
-    /**
-     * How often an input must cost too much before the test fails. The first time, classes are loaded and code is
-     * compiled.
-     */
+    /** Consecutive overruns required to fail. The first run includes class loading and compilation. */
     private static final int TRIES = 3;
 
-    /** Builders, buffers and what a target records. */
+    /** Fixed allowance for builders, buffers and the target's own records. */
     private static final long FREE_BYTES = 1 << 20;
 
     private Cost() {}
 
     /**
-     * Runs a target.
+     * Runs a fuzz target and checks its resource use.
      *
-     * @param allocatedPerByte what may be allocated for each byte of the input, in bytes
+     * @param allocatedPerByte the allowed allocation in bytes per input byte
      */
     public static void check(byte[] input, int allocatedPerByte, Consumer<byte[]> target) {
         run(input, allocatedPerByte, target);
@@ -75,7 +72,7 @@ public final class Cost {
         return tookLong ? excessiveCpu(input, target) : null;
     }
 
-    /** Asking for the CPU time takes longer than many inputs, so only those that took long are asked, once more. */
+    /** Reruns a slow input and measures its CPU time. Reading the CPU clock is too expensive to do for every input. */
     private static @Nullable String excessiveCpu(byte[] input, Consumer<byte[]> target) {
         long before = THREADS.getCurrentThreadCpuTime();
         target.accept(input);
@@ -83,7 +80,7 @@ public final class Cost {
         return nanos > MOST_NANOS ? nanos + " ns of CPU time, more than " + MOST_NANOS : null;
     }
 
-    /** An input as often as makes it a long one; at least once. */
+    /** Repeats the input as often as it fits in {@link #LONG_BYTES}, but at least once. */
     static byte[] repeated(byte[] input) {
         byte[] whole = new byte[Math.max(1, LONG_BYTES / input.length) * input.length];
         for (int at = 0; at < whole.length; at += input.length) {

@@ -7,7 +7,7 @@ import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 
-/** An address that never responds, and knows whether anybody has connected. */
+/** A listening socket that never responds and detects connection attempts. */
 public final class DialWatch implements AutoCloseable {
     private final ServerSocket socket;
 
@@ -23,7 +23,7 @@ public final class DialWatch implements AutoCloseable {
         return URI.create("http://127.0.0.1:" + socket.getLocalPort());
     }
 
-    /** Whether anybody has connected since the last such question. */
+    /** Returns whether a client has connected since the last call. */
     public boolean wasDialled() throws IOException {
         socket.setSoTimeout(1);
         try {

@@ -10,25 +10,22 @@ import java.security.SecureRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Addresses at which nobody listens. Within a process, no address is given out twice. The ports are below those that
- * systems use for outgoing connections. Otherwise an outgoing connection could take a port before a server listens
- * there.
+ * Allocates unused loopback addresses, never returning the same one twice in a process. The ports lie below the
+ * ephemeral range, so an outgoing connection cannot occupy one before the server binds it.
  */
 public final class FreeUrls {
-    /**
-     * The number of ports of a test runner. The build runs several at the same time, each with its own range of ports.
-     */
+    /** Ports per test fork. Forks run in parallel, each with its own range. */
     private static final int COUNT = 1_500;
 
     private static final int RUNNERS = 8;
     private static final int FIRST = 20_000 + COUNT * (Integer.getInteger("test.fork", 0) % RUNNERS);
 
-    /** From anywhere, since other builds do the same. */
+    /** Starts at a random offset to avoid collisions with concurrent builds. */
     private static final AtomicInteger NEXT = new AtomicInteger(new SecureRandom().nextInt(COUNT));
 
     private FreeUrls() {}
 
-    /** The next one, {@code http://127.0.0.1:PORT}. */
+    /** Returns an unused address of the form {@code http://127.0.0.1:PORT}. */
     public static URI next() {
         for (int tries = 0; tries < COUNT; tries++) {
             int port = FIRST + NEXT.getAndIncrement() % COUNT;
@@ -40,8 +37,8 @@ public final class FreeUrls {
     }
 
     /**
-     * Takes a port for about a minute, so that no other search of any process finds it. A connection that is closed on this side first
-     * leaves the port in the state TIME_WAIT. Only a server that sets SO_REUSEADDR can have it then, as those of Java and Go do.
+     * Reserves a port against other processes for about a minute by leaving a connection in TIME_WAIT. During that
+     * time, only sockets with SO_REUSEADDR can bind it. Java and Go servers set that option.
      */
     static boolean claim(int port) {
         InetAddress loopback = InetAddress.getLoopbackAddress();

@@ -15,9 +15,9 @@ import org.junit.jupiter.params.provider.ArgumentsProvider;
 import org.junit.jupiter.params.support.ParameterDeclarations;
 
 /**
- * The inputs that every build gives to a fuzz target, which {@code .ci/fuzz} finds more of: the files in the directory {@code fuzz}
- * of the test's resources that has the target's name. Each is given once as it is and once repeated, because what grows with the
- * square of the length shows with long inputs only.
+ * Supplies the regression corpus of a fuzz target from the test resource directory {@code fuzz/<class name>}. {@code
+ * .ci/fuzz} finds new inputs. Each input is supplied both unchanged and repeated, because only long inputs expose
+ * quadratic behavior.
  */
 public final class FuzzCorpus implements ArgumentsProvider {
 

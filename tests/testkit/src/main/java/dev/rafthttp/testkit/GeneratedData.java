@@ -4,7 +4,7 @@ import java.io.InputStream;
 import java.util.Random;
 import java.util.zip.CRC32C;
 
-/** Snapshot data of any size that is made up as it is read, with no two pages alike; and the checksum of what was read. */
+/** Generates snapshot data of any size on the fly and computes a checksum of the bytes read. Every page is distinct. */
 public final class GeneratedData extends InputStream {
     private static final int PAGE_BYTES = 1 << 20;
 
@@ -14,7 +14,7 @@ public final class GeneratedData extends InputStream {
     private long position;
     private volatile boolean closed;
 
-    /** @param size in bytes */
+    /** @param size the data size in bytes */
     public GeneratedData(long seed, long size) {
         new Random(seed).nextBytes(page);
         this.size = size;
@@ -33,7 +33,7 @@ public final class GeneratedData extends InputStream {
         }
         int at = (int) (position % PAGE_BYTES);
         if (at < Long.BYTES) {
-            // Each page is numbered, so that one that comes twice or not at all is seen.
+            // Number each page so that duplicated or missing pages change the checksum.
             for (int i = 0; i < Long.BYTES; i++) {
                 page[i] = (byte) (position / PAGE_BYTES >>> i * Byte.SIZE);
             }
@@ -45,12 +45,12 @@ public final class GeneratedData extends InputStream {
         return count;
     }
 
-    /** Of the bytes read so far. */
+    /** Returns the checksum of the bytes read so far. */
     public long checksum() {
         return checksum.getValue();
     }
 
-    /** How many bytes were read so far. */
+    /** Returns the number of bytes read so far. */
     public long position() {
         return position;
     }
@@ -60,7 +60,6 @@ public final class GeneratedData extends InputStream {
         closed = true;
     }
 
-    /** Whether it was closed. */
     public boolean isClosed() {
         return closed;
     }

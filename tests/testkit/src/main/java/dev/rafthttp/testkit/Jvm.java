@@ -7,14 +7,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Commands that start another JVM on this one's class path. It has 256 MiB of heap and only the C1 compiler, because short runs
- * start sooner so. Options that a test gives win over these.
+ * Builds commands that start a child JVM with the current class path. The defaults are a 256 MiB heap and C1 only, for
+ * fast startup. Caller-supplied options override them.
  */
 public final class Jvm {
-    /** This JVM's own program. */
+    /** The {@code java} executable of the current JVM. */
     public static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
 
-    /** The options for short runs. */
+    /** JVM options for short-lived processes. */
     public static final List<String> QUICK = List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
     private static final String CLASS_PATH = System.getProperty("java.class.path");
@@ -23,25 +23,25 @@ public final class Jvm {
 
     private Jvm() {}
 
-    /** Runs the main method of a class. */
+    /** Returns a command that runs the main method of a class. */
     public static Command main(List<String> options, Class<?> main, List<String> arguments) {
-        // Without a configuration, logback prints every debug line to standard output.
+        // Without a configuration, Logback prints DEBUG output to standard output.
         List<String> all =
                 Stream.concat(Stream.of(LOG_CONFIGURATION), options.stream()).toList();
         return java(all, CLASS_PATH, main.getName(), arguments);
     }
 
-    /** Runs {@code rafthttp ARGUMENT...}. The module of the test must depend on rafthttp-cli. */
+    /** Returns a command that runs {@code rafthttp ARGUMENT...}. The calling module must depend on rafthttp-cli. */
     public static Command rafthttp(List<String> options, List<String> arguments) {
         return java(options, classPathWithoutTests(), "dev.rafthttp.cli.Main", arguments);
     }
 
-    /** As {@link #rafthttp(List, List)}, without further options for the JVM. */
+    /** Like {@link #rafthttp(List, List)}, but without additional JVM options. */
     public static Command rafthttp(List<String> arguments) {
         return rafthttp(List.of(), arguments);
     }
 
-    /** This JVM's class path without the classes of tests. */
+    /** Returns the current class path without test classes. */
     public static String classPathWithoutTests() {
         return Stream.of(CLASS_PATH.split(File.pathSeparator))
                 .filter(part -> !part.endsWith("test-classes") && !part.endsWith("-tests.jar"))

@@ -9,7 +9,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Captures what a logger and those below it log, from INFO up, until it is closed. */
+/** Captures events at INFO and above from a logger and its descendants until closed. */
 public final class LogLines implements AutoCloseable {
     private final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
     private final Logger logger;
@@ -17,7 +17,7 @@ public final class LogLines implements AutoCloseable {
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
-            // Keeps the name of the thread that logs.
+            // Capture the name of the logging thread.
             event.prepareForDeferredProcessing();
             events.add(event);
         }
@@ -32,27 +32,27 @@ public final class LogLines implements AutoCloseable {
         logger.addAppender(appender);
     }
 
-    /** Listens to the logger that is named after a class. */
+    /** Captures the logger of the given class. */
     public static LogLines of(Class<?> source) {
         return new LogLines(source.getName());
     }
 
-    /** Listens to the loggers of a package, or to that of a class that a test cannot see. */
+    /** Captures a logger by name, such as that of a package or an inaccessible class. */
     public static LogLines named(String source) {
         return new LogLines(source);
     }
 
-    /** All lines so far. */
+    /** Returns all captured events. */
     public List<ILoggingEvent> all() {
         return events;
     }
 
-    /** The texts of all lines so far. */
+    /** Returns the formatted messages of all captured events. */
     public List<String> texts() {
         return events.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
-    /** The texts of the warnings so far. */
+    /** Returns the formatted messages of the captured warnings. */
     public List<String> warnings() {
         return events.stream()
                 .filter(event -> event.getLevel() == Level.WARN)

@@ -3,7 +3,7 @@ package dev.rafthttp.testkit;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 
-/** Keeps tasks until a test runs them, in order, on the test's own thread. */
+/** Queues tasks until the test runs them, in order, on its own thread. */
 public final class ManualExecutor implements Executor {
     private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
@@ -12,7 +12,7 @@ public final class ManualExecutor implements Executor {
         tasks.add(task);
     }
 
-    /** How many tasks wait. */
+    /** Returns the number of queued tasks. */
     public int pending() {
         return tasks.size();
     }
@@ -22,7 +22,7 @@ public final class ManualExecutor implements Executor {
         tasks.remove().run();
     }
 
-    /** Runs all tasks, and those that they bring. */
+    /** Runs tasks until the queue is empty, including tasks submitted along the way. */
     public void runAll() {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();

@@ -19,7 +19,7 @@ import java.util.stream.LongStream;
  * but addresses are.
  */
 public final class MembershipSequence {
-    /** The initial and smallest lasting size of a cluster. */
+    /** The initial cluster size, which is also the minimum except during a replacement. */
     public static final int FOUNDERS = 3;
 
     /** Each member costs up to two processes, and tests run on two cores. */
@@ -31,23 +31,23 @@ public final class MembershipSequence {
 
     /** The cluster under test. Each method returns when its change is complete. */
     public interface Cluster {
-        /** Adds a voter and starts it. */
+        /** Adds and starts a voter. */
         void add(int member, int address);
 
-        /** Removes a member, and stops it if it is running. */
+        /** Removes a member and stops it if it is running. */
         void remove(int member);
 
-        /** Changes a member's address, and restarts it there if it is running. */
+        /** Changes a member's address and restarts the member if it is running. */
         void move(int member, int address);
 
         void transferLeadership(int member);
 
-        /** Kills a member, and any relay or sidecar that serves only this member. */
+        /** Kills a member along with its dedicated relay or sidecar. */
         void stop(int member);
 
         void start(int member);
 
-        /** Kills a member's relay or sidecar, and starts it with the same options. */
+        /** Kills a member's relay or sidecar and restarts it with the same options. */
         void restartTransport(int member);
 
         /** Waits until every running member has applied a new write and all earlier ones. */
@@ -65,10 +65,12 @@ public final class MembershipSequence {
     private int lastAddress = FOUNDERS;
     private int stopped = NOBODY;
 
-    /** Stays a member throughout a round: a relay catches up only through a relay that it knows (ADR 19). */
+    /**
+     * A member that is not removed during the round, because a relay can catch up only through a known relay (ADR 19).
+     */
     private int anchor = NOBODY;
 
-    /** The member that this round added or moved last. */
+    /** The member most recently added or moved in this round. */
     private int changed = NOBODY;
 
     public MembershipSequence(long seed) {
@@ -82,13 +84,13 @@ public final class MembershipSequence {
         }
     }
 
-    /** Returns the seeds to run: {@code -Drafthttp.sequences} of them, 2 by default, from {@link Seed} on. */
+    /** Returns {@code -Drafthttp.sequences} consecutive seeds (default 2), starting at {@link Seed}. */
     public static LongStream seeds() {
         long first = Seed.or(1);
         return LongStream.range(first, first + Long.getLong("rafthttp.sequences", 2));
     }
 
-    /** Applies the steps, and waits for convergence after each. */
+    /** Applies the steps, waiting for convergence after each one. */
     public void run(Cluster cluster) {
         System.out.println(this);
         for (int i = 0; i < steps.size(); i++) {
@@ -104,7 +106,7 @@ public final class MembershipSequence {
         }
     }
 
-    /** Generates changes that one member misses: always in the first round, and usually in later ones. */
+    /** Generates a round of changes. One member is stopped throughout the first round and most later ones. */
     private void generateRound() {
         changed = NOBODY;
         if (random.nextInt(4) > 0 || steps.isEmpty()) {
@@ -117,7 +119,7 @@ public final class MembershipSequence {
             generateChange();
         }
         if (stopped != NOBODY) {
-            // The hardest case for the stopped member is a leader that it does not know, or knows at another address.
+            // Exercise the hardest case: the stopped member does not know the leader or its current address.
             if (changed != stopped && addresses.containsKey(changed) && random.nextInt(4) > 0) {
                 transferLeadership(changed);
             }
@@ -154,7 +156,7 @@ public final class MembershipSequence {
         step("add " + member + " at " + address, cluster -> cluster.add(member, address));
     }
 
-    /** Returns the address that the member had. */
+    /** Removes a member and returns its former address. */
     private int remove(int member) {
         int address = vacate(member);
         if (member == stopped) {

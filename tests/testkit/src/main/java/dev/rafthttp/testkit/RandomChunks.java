@@ -5,14 +5,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Cuts the inputs of fuzz targets as a network might; the same input is always cut in the same way. */
+/** Splits fuzz inputs into chunks to simulate network reads. The split is deterministic for a given input. */
 public final class RandomChunks {
-    /** Most pieces are shorter than the length of a frame, so that everything is cut. */
+    /** Most chunks are shorter than a frame's length prefix, so that every field gets split. */
     private static final int FEW_BYTES = 12;
 
     private RandomChunks() {}
 
-    /** The pieces of an input, in order; some are empty. */
+    /** Splits the input into consecutive chunks, some of which may be empty. */
     public static List<byte[]> of(byte[] input) {
         SplittableRandom random = new SplittableRandom(Arrays.hashCode(input));
         List<byte[]> pieces = new ArrayList<>();

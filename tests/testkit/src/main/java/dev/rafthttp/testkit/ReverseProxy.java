@@ -14,14 +14,14 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A real HTTP proxy before one member, in a process of its own, with a configuration from {@code tests/network/proxies}. */
+/** Runs a real HTTP proxy in front of one member, using a configuration from {@code tests/network/proxies}. */
 public final class ReverseProxy implements AutoCloseable {
     private static final String CONFIGURATIONS = "tests/network/proxies/";
 
-    /** The address and the ports in the configurations, which are replaced by free ones. */
+    /** Matches the example address and ports in the configuration files, which are replaced with free ones. */
     private static final Pattern EXAMPLES = Pattern.compile("\\b(10\\.0\\.0\\.1|2380|2443|12380)\\b");
 
-    /** Which proxy. Each has a directory of its name. */
+    /** The proxy implementation. Each has a configuration directory of the same name. */
     public enum Program {
         NGINX,
         HAPROXY,
@@ -31,7 +31,7 @@ public final class ReverseProxy implements AutoCloseable {
         GO
     }
 
-    /** Which of its configurations. */
+    /** The configuration variant. */
     public enum Configuration {
         DEFAULT,
         BEST
@@ -43,10 +43,10 @@ public final class ReverseProxy implements AutoCloseable {
     private final ChildProcess process;
 
     /**
-     * Starts the proxy, and waits until it listens.
+     * Starts the proxy and waits until it accepts connections.
      *
-     * @param member where the member listens, without TLS
-     * @param shared the directory of all proxies of a test
+     * @param member the member's plaintext URL
+     * @param shared a directory shared by all proxies in the test
      */
     public ReverseProxy(Program program, Configuration configuration, URI member, Path shared) throws IOException {
         this.member = member;
@@ -77,7 +77,7 @@ public final class ReverseProxy implements AutoCloseable {
         }
     }
 
-    /** The self-signed certificate, in PEM, of all proxies that share a directory. */
+    /** Returns the self-signed PEM certificate in the shared directory, creating it if necessary. */
     public static Path certificate(Path shared) {
         Path certificate = shared.resolve("tls.pem");
         if (!Files.exists(certificate)) {
@@ -133,19 +133,19 @@ public final class ReverseProxy implements AutoCloseable {
         }
     }
 
-    /** Where it listens without TLS. */
+    /** Returns the proxy's plaintext URL. */
     public URI url() {
         return url;
     }
 
-    /** Where it terminates TLS. */
+    /** Returns the proxy's TLS URL. */
     public URI tlsUrl() {
         return tlsUrl;
     }
 
     @Override
     public void close() {
-        // SIGTERM first, or Apache httpd leaves its semaphores behind. Others would then wait for their streams.
+        // Send SIGTERM first, or Apache httpd leaks semaphores. Other proxies wait for open streams and must be killed.
         process.process().destroy();
         if (!process.endsWithin(Duration.ofSeconds(1))) {
             process.kill();

@@ -1,20 +1,20 @@
 package dev.rafthttp.testkit;
 
 /**
- * The seeds of the generators. They are fixed, so that a build says the same twice; {@code -Drafthttp.seed=N} tries others,
- * and repeats what a failure printed.
+ * Supplies seeds for randomized tests. Seeds are fixed so that builds are reproducible. Use {@code -Drafthttp.seed=N}
+ * to try another seed or to reproduce a failure.
  */
 public final class Seed {
     private static final String PROPERTY = "rafthttp.seed";
 
     private Seed() {}
 
-    /** The seed to use: {@code usual} unless another is asked for. */
+    /** Returns the seed from the system property, or {@code usual} if the property is unset. */
     public static long or(long usual) {
         return Long.getLong(PROPERTY, usual);
     }
 
-    /** How to see a failure again. */
+    /** Returns the JVM option that reproduces a run with the given seed. */
     public static String howToRepeat(long seed) {
         return "-D" + PROPERTY + "=" + seed;
     }

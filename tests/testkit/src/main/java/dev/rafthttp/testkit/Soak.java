@@ -6,7 +6,7 @@ import java.time.Duration;
 public final class Soak {
     private Soak() {}
 
-    /** How long a soak with this nominal duration runs. */
+    /** Returns the scaled duration. */
     public static Duration of(Duration nominal) {
         int percent = Integer.parseInt(System.getProperty("soak.percent", "100"));
         if (percent < 1) {

@@ -16,14 +16,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import javax.net.ssl.SSLServerSocket;
 
-/** The server of every scripted peer and proxy: a loopback socket, and a thread per connection. Thread-safe. */
+/** A thread-per-connection loopback server for scripted peers and proxies. Thread-safe. */
 public final class SocketServer implements AutoCloseable {
-    /** Serves one connection. */
+    /** A connection handler. */
     @FunctionalInterface
     public interface Handler {
         /**
-         * The connection stays open if this returns, and is closed if it throws. A checked exception is a normal end
-         * of a connection; an unchecked one also fails {@link SocketServer#close}.
+         * Serves a connection. The socket remains open if this method returns and is closed if it throws. A checked
+         * exception is treated as a normal disconnect; an unchecked one also makes {@link SocketServer#close} fail.
          */
         void serve(Socket socket) throws IOException, InterruptedException;
     }
@@ -37,12 +37,12 @@ public final class SocketServer implements AutoCloseable {
         return thread;
     });
 
-    /** Takes over a bound socket. */
+    /** Wraps a bound socket and assumes ownership of it. */
     public SocketServer(ServerSocket listener) {
         this.listener = listener;
     }
 
-    /** Binds a port of loopback, or any free one if it is 0. */
+    /** Binds a loopback port. Port 0 selects a free one. */
     public static SocketServer bind(int port) {
         try {
             return new SocketServer(new ServerSocket(port, 64, InetAddress.getLoopbackAddress()));
@@ -51,7 +51,7 @@ public final class SocketServer implements AutoCloseable {
         }
     }
 
-    /** Starts to accept connections. */
+    /** Starts accepting connections. */
     public void start(Handler handler) {
         threads.execute(() -> {
             try {
@@ -66,7 +66,7 @@ public final class SocketServer implements AutoCloseable {
         });
     }
 
-    /** Serves a connection on a new thread, and closes it with the server. Proxies use this for the other direction. */
+    /** Serves a socket on a new thread and closes it with the server. Proxies use this for the upstream connection. */
     public void fork(Socket socket, Handler handler) {
         sockets.add(socket);
         try {
@@ -83,7 +83,7 @@ public final class SocketServer implements AutoCloseable {
         } catch (IOException | InterruptedException ended) {
             close(socket);
         } catch (RuntimeException e) {
-            // After close, this is the effect of the interrupt.
+            // Ignore failures caused by the interrupt from close().
             if (!listener.isClosed()) {
                 failures.add(e);
             }
@@ -96,7 +96,7 @@ public final class SocketServer implements AutoCloseable {
         return URI.create(scheme + "://127.0.0.1:" + listener.getLocalPort());
     }
 
-    /** The connections that this end has not closed. */
+    /** Returns the connections that have not been closed locally. */
     public List<Socket> connections() {
         sockets.removeIf(Socket::isClosed);
         return List.copyOf(sockets);
@@ -115,7 +115,7 @@ public final class SocketServer implements AutoCloseable {
         }
     }
 
-    /** Closes everything and interrupts the handlers. Fails if one of them has failed. */
+    /** Closes all sockets and interrupts the handlers. Throws if any handler failed. */
     @Override
     public void close() {
         close(listener);

@@ -3,23 +3,23 @@ package dev.rafthttp.testkit;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 
-/** Stubs of large interfaces, such as a servlet's request, of which a test needs a few methods. */
+/** Creates stubs for large interfaces, such as servlet requests, when a test needs only a few methods. */
 public final class Stubs {
     private Stubs() {}
 
-    /** What a call returns. */
+    /** Supplies the results of stubbed calls. */
     @FunctionalInterface
     public interface Behavior {
         /**
          * Handles a call.
          *
-         * @param method its name
-         * @param arguments its arguments; empty if there are none
+         * @param method the method name
+         * @param arguments the arguments, possibly empty
          */
         Object answer(String method, Object[] arguments) throws Throwable;
     }
 
-    /** An implementation whose methods behave as told. Those with a body in the interface keep it. */
+    /** Returns a stub that delegates abstract methods to {@code behavior}. Default methods run unchanged. */
     public static <T> T of(Class<T> type, Behavior behavior) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (method.isDefault()) {

@@ -6,34 +6,36 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Commands for the parts of the checkout that are written in Go and Rust. */
+/** Builds commands for the Go and Rust parts of the repository. */
 public final class Toolchains {
-    /** Where {@code .ci/install} and the tests keep what outlives a checkout. */
+    /** The cache directory that {@code .ci/install} and the tests share across checkouts. */
     public static final Path CACHE = Optional.ofNullable(System.getenv("XDG_CACHE_HOME"))
             .map(Path::of)
             .orElseGet(() -> Path.of(System.getProperty("user.home"), ".cache"))
             .resolve("rafthttp");
 
     /**
-     * Lets all runs of cargo share their compiled crates, which take a minute to build. Cargo before 1.91 ignores the build directory,
-     * and compiles them for each target directory.
+     * Shares compiled crates between Cargo runs, which saves about a minute each. Cargo versions before 1.91 ignore the
+     * build directory and recompile for each target directory.
      */
     public static final Map<String, String> CARGO_ENVIRONMENT = Map.of(
             "CARGO_BUILD_BUILD_DIR", CACHE.resolve("cargo").toString(),
             "CARGO_PROFILE_DEV_DEBUG", "false",
             "CARGO_INCREMENTAL", "0");
 
-    /** With an empty cache, the dependencies are downloaded and compiled first. */
+    /** Allows for downloading and compiling dependencies when the cache is empty. */
     private static final Duration TIMEOUT = Duration.ofMinutes(8);
 
     private Toolchains() {}
 
-    /** Runs {@code go} in a module, such as {@code clients/go}. */
+    /** Returns a {@code go} command that runs in a module such as {@code clients/go}. */
     public static Command go(String module, Object... arguments) {
         return command("go", module, arguments);
     }
 
-    /** Runs {@code cargo} in a crate, such as {@code clients/rust}. Programs are written to {@code target}. */
+    /**
+     * Returns a {@code cargo} command that runs in a crate such as {@code clients/rust} and builds into {@code target}.
+     */
     public static Command cargo(String crate, Path target, Object... arguments) {
         return command("cargo", crate, arguments).env(CARGO_ENVIRONMENT).env("CARGO_TARGET_DIR", target);
     }

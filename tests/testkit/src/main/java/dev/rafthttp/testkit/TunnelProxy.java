@@ -13,7 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
-/** A forward proxy that knows only {@code CONNECT}, and takes every host for loopback. Two threads per tunnel. */
+/**
+ * A forward proxy that supports only {@code CONNECT} and resolves every host to loopback. Uses two threads per tunnel.
+ */
 public final class TunnelProxy implements AutoCloseable {
     private static final Pattern STREAM = Pattern.compile("POST /raft/stream/(msgappv2|message|echo) ");
 
@@ -30,17 +32,17 @@ public final class TunnelProxy implements AutoCloseable {
         return server.url();
     }
 
-    /** The {@code host:port} of every tunnel so far. */
+    /** Returns the {@code host:port} of every tunnel opened so far. */
     public Set<String> targets() {
         return Set.copyOf(targets);
     }
 
-    /** The TCP payload of all tunnels so far, in both directions. */
+    /** Returns the total TCP payload of all tunnels, in both directions. */
     public long bytes() {
         return bytes.get();
     }
 
-    /** From now on a tunnel is closed at the request of a push stream. Finite requests pass. */
+    /** Makes the proxy close any tunnel that carries a push stream request. Finite requests are still forwarded. */
     public void blockStreams() {
         blocksStreams = true;
     }

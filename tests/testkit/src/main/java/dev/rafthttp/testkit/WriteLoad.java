@@ -15,22 +15,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A closed-loop write generator: each client has a thread, and writes again when its last write has ended. Any thread. */
+/** A closed-loop write generator with one thread per client. Thread-safe. */
 public final class WriteLoad implements AutoCloseable {
-    /** How long the end of each client is waited for. */
+    /** Timeout for each client thread to finish. */
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private static final long RETRY_MILLIS = 200;
     private static final long UNLIMITED = Long.MAX_VALUE;
 
-    /** One client of a store. */
+    /** A store client. */
     @FunctionalInterface
     public interface Client {
         /**
-         * Writes once, and returns when the write has been acknowledged.
+         * Performs one write and waits for the acknowledgement.
          *
-         * @param number unique in this load, from 0
-         * @throws IOException if it was refused or timed out; it may have taken place. Other exceptions fail the load
+         * @param number a zero-based sequence number, unique within the load
+         * @throws IOException if the write was rejected or timed out; it may still have been applied. Any other
+         *     exception fails the load
          */
         void write(long number) throws IOException, InterruptedException;
     }
@@ -58,15 +59,15 @@ public final class WriteLoad implements AutoCloseable {
     }
 
     /**
-     * Writes until it is closed, at least once with each client. A write that fails is not repeated.
+     * Starts a load that runs until closed. Each client writes at least once, and failed writes are not retried.
      *
-     * @param pause between two writes of one client
+     * @param pause the delay between a client's writes
      */
     public static WriteLoad start(List<? extends Client> clients, Duration pause) {
         return new WriteLoad(clients, UNLIMITED, pause);
     }
 
-    /** Makes {@code count} writes, repeats those that fail, and returns when all have been acknowledged. */
+    /** Performs {@code count} writes, retrying failures until all are acknowledged. */
     public static void complete(List<? extends Client> clients, int count) {
         new WriteLoad(clients, count, Duration.ZERO).join();
     }
@@ -103,28 +104,28 @@ public final class WriteLoad implements AutoCloseable {
         return acknowledged.get();
     }
 
-    /** The number of writes that were refused or timed out. */
+    /** Returns the number of writes that were rejected or timed out. */
     public long refused() {
         return refused.get();
     }
 
-    /** The longest time in which no write of any client was acknowledged. */
+    /** Returns the longest interval without an acknowledged write. */
     public Duration longestGap() {
         return Duration.ofNanos(longestGapNanos.get());
     }
 
-    /** Changes the pause between two writes of one client. */
+    /** Sets the delay between a client's writes. */
     public void setPause(Duration pause) {
         this.pause = pause;
     }
 
-    /** Waits until this number of further writes has been acknowledged. */
+    /** Waits until the given number of additional writes has been acknowledged. */
     public void awaitMore(int writes, Duration limit) {
         long target = acknowledged() + writes;
         await(writes + " more acknowledged writes").atMost(limit).until(() -> acknowledged() >= target);
     }
 
-    /** Stops the clients and waits for their end. Fails if one of them failed. */
+    /** Stops the clients and waits for them to finish. Throws if any client failed. */
     @Override
     public void close() {
         stopped.countDown();

@@ -1,4 +1,4 @@
-/** What the tests of all modules share. Depends on no other module, so that every module can use it. */
+/** Test utilities shared by all modules. This module has no dependencies on the others, so any of them can use it. */
 @NullMarked
 package dev.rafthttp.testkit;
 

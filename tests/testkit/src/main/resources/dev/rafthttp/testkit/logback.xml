@@ -1,5 +1,5 @@
 <configuration>
-  <!-- The log of tests. Maven writes it to a file beside the report of each test class. -->
+  <!-- Test logging. Maven redirects it to a file next to each test report. -->
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>

@@ -17,15 +17,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * All resources of one kustomization, and what a cluster would make of them.
+ * The rendered resources of one kustomization.
  *
- * @param name for the names of tests
+ * @param name the display name in parameterized tests
  */
 record KubeManifests(String name, List<HasMetadata> resources) {
     static final Path BASE = Checkout.resolve("deploy/kubernetes/base");
     static final Path OVERLAYS = Checkout.resolve("deploy/kubernetes/overlays");
 
-    /** Renders a kustomization, and validates the result against the schema. Asks no cluster. */
+    /** Renders a kustomization offline and validates the result against the schema. */
     static KubeManifests of(Path folder) {
         return new KubeManifests(folder.getFileName().toString(), KubeYaml.resources(render(folder)));
     }
@@ -63,7 +63,7 @@ record KubeManifests(String name, List<HasMetadata> resources) {
                 .orElseThrow(() -> new AssertionError(name + " has no container " + wanted));
     }
 
-    /** The names that the StatefulSet gives its pods. */
+    /** Returns the names of the StatefulSet's pods. */
     List<String> podNames() {
         StatefulSet set = statefulSet();
         return IntStream.range(0, set.getSpec().getReplicas())
@@ -71,7 +71,7 @@ record KubeManifests(String name, List<HasMetadata> resources) {
                 .toList();
     }
 
-    /** The environment of a container in one pod, with all references resolved. */
+    /** Returns the environment of a container in the given pod, with all references resolved. */
     Map<String, String> environment(String container, String podName) {
         Map<String, String> environment = new LinkedHashMap<>();
         for (EnvVar variable : container(container).getEnv()) {

@@ -33,7 +33,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The base and every overlay match Kubernetes' schema, and set only options that the commands have. */
+/** Verifies that the base and all overlays match the Kubernetes schema and set only supported options. */
 @Tag("chaos")
 class KubeManifestsIT {
     private static final Set<String> NODE_VARIABLES = Set.of(
@@ -63,7 +63,7 @@ class KubeManifestsIT {
         assertThatThrownBy(() -> KubeYaml.resources(yaml)).hasMessageContaining("replica");
     }
 
-    /** Checks the options of a sidecar, and starts none. */
+    /** Validates sidecar options without starting a sidecar. */
     @CommandLine.Command(name = "sidecar")
     private static final class DryRun implements Callable<Integer> {
         @CommandLine.Mixin
@@ -127,7 +127,7 @@ class KubeManifestsIT {
         }
     }
 
-    /** Which are there in a pod, and here are not. */
+    /** Returns whether the error reports a missing TLS file. These files are mounted only in a real pod. */
     private static boolean isAboutAFileOfTheSecret(String error) {
         return error.contains("/etc/rafthttp/tls/") && error.contains("is not there");
     }
@@ -162,7 +162,7 @@ class KubeManifestsIT {
     @ParameterizedTest
     @MethodSource("all")
     void shouldKeepVariablesOfServicesOutOfTheEnvironment(KubeManifests manifests) {
-        // The Service rafthttp-kv would set RAFTHTTP_KV_PORT.
+        // With service links enabled, the rafthttp-kv Service would set RAFTHTTP_KV_PORT.
         assertThat(manifests.pod().getEnableServiceLinks()).isFalse();
         assertThat(manifests.pod().getAutomountServiceAccountToken()).isFalse();
     }

@@ -25,9 +25,9 @@ import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.type.LogicalType;
 
-/** Reads YAML as Kubernetes' own types, and refuses what a cluster would refuse: unknown fields, values of another type. */
+/** Parses YAML into Kubernetes model types. Like an API server, it rejects unknown fields and mistyped values. */
 final class KubeYaml {
-    /** What the manifests may hold; a kind that is not here is refused. */
+    /** The resource kinds allowed in the manifests. */
     private static final Map<String, Class<? extends HasMetadata>> KINDS = Stream.of(
                     ConfigMap.class, NetworkPolicy.class, PodDisruptionBudget.class, Service.class, StatefulSet.class)
             .collect(Collectors.toUnmodifiableMap(HasMetadata::getKind, Function.identity()));
@@ -46,7 +46,7 @@ final class KubeYaml {
 
     private KubeYaml() {}
 
-    /** Makes unknown fields an error, where the models have a map for them. */
+    /** Disables the models' catch-all setters, so that unknown fields are rejected. */
     private static final class NoSpareFields extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1;
 
@@ -56,7 +56,7 @@ final class KubeYaml {
         }
     }
 
-    /** Reads every document of a text, each by its kind. */
+    /** Parses each YAML document into the type named by its {@code kind}. */
     static List<HasMetadata> resources(String yaml) {
         List<HasMetadata> resources = new ArrayList<>();
         for (Object document : new Yaml(loader()).loadAll(yaml)) {

@@ -1,4 +1,4 @@
-/** Holds the manifests to Kubernetes' own types, to each other, and to the commands that they start. No cluster is needed. */
+/** Validates the Kubernetes manifests against the API types and the CLI options, without a cluster. */
 @NullMarked
 package dev.rafthttp.chaos.kubernetes;
 

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class JetcdTest {
-    /** etcd's key-value service, in which every key has itself as its value. */
+    /** A fake etcd KV service that returns each key as its own value. */
     private static final class Echo extends KVGrpc.KVImplBase {
         @Override
         public void range(RangeRequest request, StreamObserver<RangeResponse> response) {

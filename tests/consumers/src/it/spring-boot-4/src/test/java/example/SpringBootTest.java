@@ -13,7 +13,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** For Spring Boot 3 too. The application's own server is Tomcat, which brings another copy of the servlet API. */
+/** Runs the library next to Tomcat, which bundles its own servlet API. Also used by the Spring Boot 3 project. */
 class SpringBootTest {
     @SpringBootApplication
     @RestController
@@ -31,7 +31,7 @@ class SpringBootTest {
                 SpringApplication.run(Application.class, "--server.address=127.0.0.1", "--server.port=0")) {
             String url = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + "/exchange";
 
-            // Not Spring's client, whose timeout a busy machine can exceed.
+            // Avoid Spring's client, whose timeout is too short for a busy machine.
             try (InputStream response = URI.create(url).toURL().openStream()) {
                 assertEquals("exchanged", new String(response.readAllBytes(), UTF_8));
             }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.eclipse.jetty.util.Jetty;
 import org.junit.jupiter.api.Test;
 
-/** Spring Boot 3 as it comes, which forces Jetty 12.0. */
+/** Runs with the default dependency management of Spring Boot 3, which forces Jetty 12.0. */
 class UnsupportedJettyTest {
     @Test
     void shouldNameTheVersionsAndTheFix() {
