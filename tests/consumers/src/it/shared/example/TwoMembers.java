@@ -76,7 +76,7 @@ public final class TwoMembers {
     private static void awaitStreams(JettyRaftTransport transport) throws InterruptedException {
         for (int tries = 0; !isAttached(transport, Lane.MESSAGE) || !isAttached(transport, Lane.MSGAPP); tries++) {
             if (tries == 6_000) {
-                throw new AssertionError("no streams: " + transport.status());
+                throw new AssertionError("timed out waiting for streams: " + transport.status());
             }
             Thread.sleep(10);
         }

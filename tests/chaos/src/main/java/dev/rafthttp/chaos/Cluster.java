@@ -31,7 +31,7 @@ final class Cluster implements AutoCloseable {
     static final int SIZE = NAMES.size();
 
     /** Startup timeout, assuming that the images are already built. */
-    private static final Duration START_PATIENCE = Duration.ofMinutes(3);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
     private final Kind kind;
     private final Docker docker = new Docker();
@@ -43,16 +43,16 @@ final class Cluster implements AutoCloseable {
     /**
      * Creates a cluster without starting it.
      *
-     * @param folder the directory that contains the compose files
+     * @param directory the directory that contains the compose files
      * @param timeout the timeout for requests to a store
      * @param variables additional compose file variables, each as {@code NAME=VALUE}
      */
-    Cluster(Kind kind, Path folder, Duration timeout, String... variables) {
+    Cluster(Kind kind, Path directory, Duration timeout, String... variables) {
         List<String> environment =
                 Stream.concat(kind.environment().stream(), Stream.of(variables)).toList();
         this.http = new Http(timeout);
         this.kind = kind;
-        this.compose = new Compose(folder.resolve(kind.file()), environment, "rafthttp-test-" + kind.label());
+        this.compose = new Compose(directory.resolve(kind.file()), environment, "rafthttp-test-" + kind.label());
     }
 
     /**
@@ -65,7 +65,7 @@ final class Cluster implements AutoCloseable {
         for (String name : NAMES) {
             members.add(member(name, members.size()));
         }
-        awaitHealthy("start", START_PATIENCE);
+        awaitHealthy("start", START_TIMEOUT);
     }
 
     private Member member(String name, int number) {
@@ -83,11 +83,11 @@ final class Cluster implements AutoCloseable {
         Member joiner = member(JOINER, SIZE);
         members.add(joiner);
         // With one member down, the new configuration has no quorum until the new member is up.
-        await("start of member " + joiner, START_PATIENCE)
+        await("start of member " + joiner, START_TIMEOUT)
                 .until(() -> joiner.store().term() >= 0);
-        await("addition of member " + joiner, START_PATIENCE)
+        await("addition of member " + joiner, START_TIMEOUT)
                 .untilAsserted(() -> raftStore(through).add(joiner));
-        await("write through member " + joiner, START_PATIENCE)
+        await("write through member " + joiner, START_TIMEOUT)
                 .untilAsserted(() -> joiner.store().put("joined", JOINER));
     }
 
@@ -95,12 +95,12 @@ final class Cluster implements AutoCloseable {
     void removeMember(Member member, Member through) {
         members.remove(member);
         removed.add(member);
-        await("removal of member " + member, START_PATIENCE)
+        await("removal of member " + member, START_TIMEOUT)
                 .untilAsserted(() -> raftStore(through).remove(member));
     }
 
     void makeLeader(Member member) {
-        await("leadership of member " + member, START_PATIENCE).until(() -> {
+        await("leadership of member " + member, START_TIMEOUT).until(() -> {
             raftStore(member).transferLeadership(member);
             return member.store().isLeader();
         });
@@ -151,7 +151,7 @@ final class Cluster implements AutoCloseable {
     /** Waits for a leader and returns it. */
     Member leader() throws InterruptedException {
         List<Member> leaders = new ArrayList<>();
-        await("leader", START_PATIENCE).until(() -> {
+        await("leader", START_TIMEOUT).until(() -> {
             for (Member member : members) {
                 if (member.store().isLeader()) {
                     leaders.add(member);
@@ -165,19 +165,19 @@ final class Cluster implements AutoCloseable {
     /**
      * Writes through each member and waits until every write is visible on every member.
      *
-     * @param occasion a tag that makes the probe keys unique
+     * @param tag a tag that makes the probe keys unique
      * @return the elapsed time
      */
-    Duration awaitHealthy(String occasion, Duration patience) throws InterruptedException {
+    Duration awaitHealthy(String tag, Duration timeout) throws InterruptedException {
         long start = System.nanoTime();
         for (Member through : members) {
-            String key = "probe-" + occasion + "-" + through;
-            await("write through member " + through, patience).until(() -> {
-                through.store().put(key, occasion);
+            String key = "probe-" + tag + "-" + through;
+            await("write through member " + through, timeout).until(() -> {
+                through.store().put(key, tag);
                 return true;
             });
             for (Member at : members) {
-                await("write through member " + through + " at member " + at, patience)
+                await("write through member " + through + " at member " + at, timeout)
                         .until(() -> at.store().get(key).isPresent());
             }
         }
@@ -185,10 +185,10 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Waits for the replicas to converge and returns their state, or empty on timeout. */
-    Optional<Replica> awaitEqualReplicas(Duration patience) throws InterruptedException {
+    Optional<Replica> awaitEqualReplicas(Duration timeout) throws InterruptedException {
         Set<Replica> replicas = new HashSet<>();
         try {
-            await("equal replicas", patience).until(() -> {
+            await("equal replicas", timeout).until(() -> {
                 replicas.clear();
                 for (Member member : members) {
                     replicas.add(member.store().replica());
@@ -204,9 +204,9 @@ final class Cluster implements AutoCloseable {
     /**
      * Returns a condition that ignores request errors and backs off, because polling competes with the members for CPU.
      */
-    static ConditionFactory await(String what, Duration patience) {
-        return Awaitility.await(what)
-                .atMost(patience)
+    static ConditionFactory await(String description, Duration timeout) {
+        return Awaitility.await(description)
+                .atMost(timeout)
                 .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(iterative(last -> last.plus(last.dividedBy(30)), Duration.ofMillis(20)))

@@ -19,15 +19,13 @@ import picocli.CommandLine.Spec;
 /** Implements the {@code rafthttp-cluster} command. */
 @Command(
         name = "rafthttp-cluster",
-        description =
-                "Starts the clusters of the compose files, and breaks parts of them while it writes to them. Prints"
-                        + " how many writes were lost and how long each recovery took, and removes the clusters.",
+        description = "Starts Docker Compose clusters and injects faults under write load. Reports"
+                + " lost writes and recovery times, then removes the clusters.",
         exitCodeListHeading = "Exit status:%n",
         exitCodeList = {
-            "0:nothing was lost, all replicas were equal, the members violated no safety property, and the clusters became"
-                    + " healthy again, perhaps late",
-            "1:one of these is not true, or a scenario could not be carried out",
-            "2:a wrong option"
+            "0:all clusters recovered with equal replicas, no lost writes" + " and no safety violations",
+            "1:a check failed or a scenario could not be run",
+            "2:invalid usage"
         })
 final class ClusterCommand implements Callable<Integer> {
     private static final long[] SEEDS = {1, 2, 3};
@@ -44,43 +42,42 @@ final class ClusterCommand implements Callable<Integer> {
     @Option(
             names = "--cluster",
             paramLabel = "kv|etcd",
-            description = "key-value nodes with sidecars, or etcd members with relays (default: one after the other)")
+            description = "cluster type: key-value nodes with sidecars, or etcd members with relays (default: both)")
     private List<String> clusters = List.of();
 
     @Option(
             names = "--node",
             paramLabel = "microraft|go|sharded|rust|control",
-            description =
-                    "the nodes of the cluster kv: rafthttp node, examples/go-raft, its sharded store,"
-                            + " examples/rust-raft, or examples/go-raft on etcd's transport; may be repeated (default microraft). Without --cluster, only kv is broken then")
+            description = "node type for the kv cluster: rafthttp node, examples/go-raft, its sharded store,"
+                    + " examples/rust-raft, or examples/go-raft on etcd's transport; repeatable (default: microraft)."
+                    + " Implies --cluster=kv unless --cluster is set")
     private List<String> nodes = List.of();
 
     @Option(
             names = "--differential",
-            description =
-                    "run the scenarios with outages of 30 s instead, on all nodes side by side (default: all five)")
+            description = "run the 30 s outage scenarios on all node types side by side (default: all five types)")
     private boolean differential;
 
-    @Option(names = "--scenario", paramLabel = "NAME", description = "one of them; may be repeated (default: all)")
-    private List<String> wanted = List.of();
+    @Option(names = "--scenario", paramLabel = "NAME", description = "scenario to run; repeatable (default: all)")
+    private List<String> selectedNames = List.of();
 
     @Option(
             names = "--seed",
             paramLabel = "N",
-            description = "of the random faults; may be repeated (default: 1, 2 and 3)")
+            description = "seed for a random scenario; repeatable (default: 1, 2 and 3)")
     private List<Long> seeds = List.of();
 
     @Option(
             names = "--faults",
             paramLabel = "N",
             defaultValue = "10",
-            description = "random faults for each seed, 1 to 1000 (default ${DEFAULT-VALUE})")
+            description = "number of random faults per seed, 1 to 1000 (default: ${DEFAULT-VALUE})")
     private int faults;
 
-    @Option(names = "--list", description = "only print the names of the scenarios")
+    @Option(names = "--list", description = "list the scenarios and exit")
     private boolean list;
 
-    @Option(names = "--keep", description = "do not remove a cluster that fails, so that you can look at it")
+    @Option(names = "--keep", description = "keep a failed cluster running for inspection")
     private boolean keep;
 
     /** @param directory the directory that contains the compose files */
@@ -108,7 +105,7 @@ final class ClusterCommand implements Callable<Integer> {
             run(kind, scenarios, table);
         }
         table.print(out);
-        return table.isGood() ? ExitCode.OK : ExitCode.SOFTWARE;
+        return table.isSuccessful() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
     private int compare() throws InterruptedException {
@@ -129,19 +126,19 @@ final class ClusterCommand implements Callable<Integer> {
         }
         Matrix matrix = new Differential(directory, out).run(outages, kinds);
         matrix.print(out);
-        return matrix.isGood() ? ExitCode.OK : ExitCode.SOFTWARE;
+        return matrix.isSuccessful() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
     private boolean isDockerRunning() {
         boolean running = Docker.isRunning();
         if (!running) {
-            out.println("rafthttp-cluster: docker does not respond: start dockerd");
+            out.println("rafthttp-cluster: cannot connect to Docker; start dockerd");
         }
         return running;
     }
 
     private void run(Kind kind, List<Scenario> scenarios, Table table) throws InterruptedException {
-        out.println("starting the cluster of " + kind.file());
+        out.println("starting cluster from " + kind.file());
         String running = "start";
         boolean failed = true;
         Cluster cluster = new Cluster(kind, directory, REQUEST_TIMEOUT);
@@ -159,12 +156,12 @@ final class ClusterCommand implements Callable<Integer> {
         } finally {
             Path log = directory.resolve("tests/chaos/target/" + kind.label() + ".log");
             cluster.saveLogs(log);
-            out.println("the containers' logs are in " + log);
+            out.println("container logs saved to " + log);
             if (kind.hasSidecars()) {
                 table.add(kind, SafetyLog.read(log));
             }
             if (failed && keep) {
-                out.println("kept: " + cluster);
+                out.println("cluster left running: " + cluster);
             } else {
                 cluster.close();
             }
@@ -183,7 +180,7 @@ final class ClusterCommand implements Callable<Integer> {
             switch (name) {
                 case "kv" -> kinds.addAll(kv);
                 case "etcd" -> kinds.add(Kind.ETCD);
-                default -> throw wrong("--cluster", name, "kv or etcd");
+                default -> throw invalidValue("--cluster", name, "kv or etcd");
             }
         }
         return kinds;
@@ -196,18 +193,18 @@ final class ClusterCommand implements Callable<Integer> {
             case "sharded" -> Kind.KV_SHARDED;
             case "rust" -> Kind.KV_RUST;
             case "control" -> Kind.CONTROL;
-            default -> throw wrong("--node", node, "microraft, go, sharded, rust or control");
+            default -> throw invalidValue("--node", node, "microraft, go, sharded, rust or control");
         };
     }
 
     private List<Scenario> scenarios() {
         if (faults < 1 || faults > 1_000) {
-            throw wrong("--faults", Integer.toString(faults), "1 to 1000");
+            throw invalidValue("--faults", Integer.toString(faults), "between 1 and 1000");
         }
         List<Scenario> all = new ArrayList<>();
         for (Fault fault : Fault.values()) {
-            if (fault.lasts()) {
-                all.add(Scenario.ofTheLeader(fault));
+            if (fault.needsHealing()) {
+                all.add(Scenario.leaderFault(fault));
             }
         }
         all.add(Scenario.rollingRestart());
@@ -218,23 +215,24 @@ final class ClusterCommand implements Callable<Integer> {
 
     /** Returns the scenarios selected by {@code --scenario}. */
     private <T> List<T> select(List<T> all, Function<T, String> label) {
-        if (wanted.isEmpty()) {
+        if (selectedNames.isEmpty()) {
             return all;
         }
-        List<T> some = new ArrayList<>();
-        for (String name : wanted) {
-            some.add(all.stream()
+        List<T> selected = new ArrayList<>();
+        for (String name : selectedNames) {
+            selected.add(all.stream()
                     .filter(scenario -> label.apply(scenario).equals(name))
                     .findFirst()
-                    .orElseThrow(() -> wrong(
+                    .orElseThrow(() -> invalidValue(
                             "--scenario",
                             name,
                             "one of " + all.stream().map(label).collect(Collectors.joining(", ")))));
         }
-        return some;
+        return selected;
     }
 
-    private ParameterException wrong(String option, String value, String expected) {
-        return new ParameterException(spec.commandLine(), option + " is " + value + ", expected " + expected);
+    private ParameterException invalidValue(String option, String value, String expected) {
+        return new ParameterException(
+                spec.commandLine(), "invalid value '" + value + "' for " + option + ": must be " + expected);
     }
 }

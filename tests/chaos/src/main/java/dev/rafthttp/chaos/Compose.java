@@ -15,9 +15,9 @@ import java.util.List;
  */
 final class Compose implements AutoCloseable {
     /** The first image build takes several minutes. */
-    private static final Duration UP_LIMIT = Duration.ofMinutes(20);
+    private static final Duration UP_TIMEOUT = Duration.ofMinutes(20);
 
-    private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Path file;
     private final List<String> environment;
@@ -55,17 +55,17 @@ final class Compose implements AutoCloseable {
     /** Cleans up after any earlier run and starts the containers. */
     void up() {
         close();
-        compose(UP_LIMIT, "up", "--detach");
+        compose(UP_TIMEOUT, "up", "--detach");
     }
 
     /** Starts a service in the {@code join} profile, along with its dependencies. */
     void join(String service) {
-        compose(LIMIT, "--profile=join", "up", "--detach", service);
+        compose(TIMEOUT, "--profile=join", "up", "--detach", service);
     }
 
     /** Returns the container ID of a service. The ID is stable across restarts. */
     String container(String service) {
-        String id = compose(LIMIT, "--profile=join", "ps", "--all", "--quiet", service);
+        String id = compose(TIMEOUT, "--profile=join", "ps", "--all", "--quiet", service);
         if (id.isEmpty()) {
             throw new IllegalStateException("service " + service + " of " + file + " has no container");
         }
@@ -81,7 +81,7 @@ final class Compose implements AutoCloseable {
     void saveLogs(Path log) {
         try {
             Files.createDirectories(log.toAbsolutePath().getParent());
-            Files.writeString(log, compose(LIMIT, "--profile=join", "logs", "--no-color", "--timestamps"));
+            Files.writeString(log, compose(TIMEOUT, "--profile=join", "logs", "--no-color", "--timestamps"));
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + log, e);
         }
@@ -89,7 +89,7 @@ final class Compose implements AutoCloseable {
 
     @Override
     public void close() {
-        compose(LIMIT, "--profile=join", "down", "--volumes", "--remove-orphans", "--timeout", "0");
+        compose(TIMEOUT, "--profile=join", "down", "--volumes", "--remove-orphans", "--timeout", "0");
     }
 
     /** Returns the command line for managing these containers by hand. */

@@ -46,7 +46,7 @@ final class Differential {
 
     private final Path directory;
     private final PrintStream out;
-    private final Lock cores = new ReentrantLock(true);
+    private final Lock cpuLock = new ReentrantLock(true);
     private final Map<Kind, Cluster> clusters = new ConcurrentHashMap<>();
 
     /** @param directory the directory that contains the compose files */
@@ -63,7 +63,7 @@ final class Differential {
                 List<Kind> capable = kinds.stream()
                         .filter(kind -> kind.hasMembershipChanges() || !outage.changesMembers())
                         .toList();
-                if (outage.meanwhile() == Outage.Meanwhile.LARGE_STORE) {
+                if (outage.activity() == Outage.Activity.LARGE_STORE) {
                     // Run sequentially because each cluster needs several GiB of memory.
                     for (Kind kind : capable) {
                         runSideBySide(outage, List.of(kind), matrix);
@@ -112,7 +112,7 @@ final class Differential {
                 call.get();
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a cluster could not be set up or removed", e);
+            throw new IllegalStateException("failed to start or remove a cluster", e);
         } finally {
             threads.shutdownNow();
         }
@@ -138,7 +138,7 @@ final class Differential {
         if (cluster == null) {
             throw new IllegalStateException(kind.label() + " is not running");
         }
-        Verdict observed = new OutageRun(outage, cluster, cores).run();
+        Verdict observed = new OutageRun(outage, cluster, cpuLock).run();
         Path log = log(kind.label() + "-" + outage.label() + "-" + (matrix.attempts(outage, kind) + 1));
         cluster.saveLogs(log);
         List<String> violations = new ArrayList<>(observed.violations());
@@ -159,8 +159,8 @@ final class Differential {
     private static List<String> violationsIn(Path log, Kind kind) {
         SafetyLog safety = SafetyLog.read(log);
         List<String> violations = new ArrayList<>(safety.violations());
-        if (kind.hasSidecars() && !safety.isWhole()) {
-            violations.add("Raft's safety was not checked at each member");
+        if (kind.hasSidecars() && !safety.isComplete()) {
+            violations.add("safety checker did not run on every member");
         }
         try (Stream<String> lines = Files.lines(log)) {
             lines.filter(THREAD_CRASH.asPredicate()).findFirst().ifPresent(violations::add);

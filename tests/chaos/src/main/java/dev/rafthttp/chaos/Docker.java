@@ -10,13 +10,13 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Injects and repairs faults in running containers. Thread-safe. */
 final class Docker {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Set<String> killed = ConcurrentHashMap.newKeySet();
 
     /** Returns whether dockerd is reachable. Throws if Docker is not installed. */
     static boolean isRunning() {
-        return Command.of("docker", "info").timeout(LIMIT).run().status() == 0;
+        return Command.of("docker", "info").timeout(TIMEOUT).run().status() == 0;
     }
 
     /** Kills a container with SIGKILL. */
@@ -63,26 +63,26 @@ final class Docker {
     }
 
     /** Drops all outbound packets from a container to a network. Inbound packets are unaffected. */
-    void muteTowards(String network, String container) {
+    void dropOutbound(String network, String container) {
         iptables(container, "--append", "OUTPUT", "--destination", network);
     }
 
-    void unmuteTowards(String network, String container) {
+    void restoreOutbound(String network, String container) {
         iptables(container, "--delete", "OUTPUT", "--destination", network);
     }
 
     /** Drops every packet between a container and a network. */
     void isolate(String network, String container) {
         iptables(container, "--append", "INPUT", "--source", network);
-        muteTowards(network, container);
+        dropOutbound(network, container);
     }
 
     void rejoin(String network, String container) {
         iptables(container, "--delete", "INPUT", "--source", network);
-        unmuteTowards(network, container);
+        restoreOutbound(network, container);
     }
 
-    private static void iptables(String container, String what, String chain, String match, String network) {
+    private static void iptables(String container, String operation, String chain, String match, String network) {
         String pid = docker("inspect", "--format", "{{.State.Pid}}", container);
         String subnet = docker("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", network);
         Command.of(
@@ -90,19 +90,19 @@ final class Docker {
                         "--net=/proc/" + pid + "/ns/net",
                         "iptables",
                         "--wait",
-                        what,
+                        operation,
                         chain,
                         match,
                         subnet,
                         "--jump",
                         "DROP")
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .check();
     }
 
     private static String docker(String... arguments) {
         List<String> command = new ArrayList<>(List.of("docker"));
         command.addAll(List.of(arguments));
-        return Command.of(command).timeout(LIMIT).check().strip();
+        return Command.of(command).timeout(TIMEOUT).check().strip();
     }
 }

@@ -31,8 +31,8 @@ enum Fault {
 
     /** Drops the member's outbound packets to its peers while inbound packets still arrive. */
     CUT_ONE_DIRECTION(
-            (cluster, member) -> cluster.docker().muteTowards(cluster.peers(), member.sidecar()),
-            (cluster, member) -> cluster.docker().unmuteTowards(cluster.peers(), member.sidecar())),
+            (cluster, member) -> cluster.docker().dropOutbound(cluster.peers(), member.sidecar()),
+            (cluster, member) -> cluster.docker().restoreOutbound(cluster.peers(), member.sidecar())),
 
     /** Drops all packets between the member and its peers. The member keeps its address, so its connections can survive. */
     PARTITION(
@@ -48,17 +48,17 @@ enum Fault {
             (cluster, member) -> {});
 
     @SuppressWarnings("ImmutableEnumChecker") // Stateless lambdas.
-    private final Act injection;
+    private final Action injection;
 
     @SuppressWarnings("ImmutableEnumChecker")
-    private final Act healing;
+    private final Action healing;
 
     @FunctionalInterface
-    private interface Act {
+    private interface Action {
         void on(Cluster cluster, Member member);
     }
 
-    Fault(Act injection, Act healing) {
+    Fault(Action injection, Action healing) {
         this.injection = injection;
         this.healing = healing;
     }
@@ -72,7 +72,7 @@ enum Fault {
     }
 
     /** Returns whether the fault persists until {@link #heal} is called. */
-    boolean lasts() {
+    boolean needsHealing() {
         return this != RESTART;
     }
 

@@ -28,11 +28,11 @@ public final class Main {
                 .getCommandSpec()
                 .addOption(OptionSpec.builder("-h", "--help")
                         .usageHelp(true)
-                        .description("print this")
+                        .description("show this help and exit")
                         .build());
         commandLine.setOut(new PrintWriter(out, true, StandardCharsets.UTF_8));
-        commandLine.setParameterExceptionHandler((wrong, ignored) -> {
-            err.println("rafthttp-cluster: " + wrong.getMessage());
+        commandLine.setParameterExceptionHandler((error, ignored) -> {
+            err.println("rafthttp-cluster: " + error.getMessage());
             return CommandLine.ExitCode.USAGE;
         });
         return commandLine.execute(options);

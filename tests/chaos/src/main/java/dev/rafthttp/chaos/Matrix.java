@@ -38,7 +38,7 @@ final class Matrix {
     }
 
     /** Returns whether all scenarios passed. This includes the control, whose failure invalidates the scenario. */
-    synchronized boolean isGood() {
+    synchronized boolean isSuccessful() {
         return cells.values().stream().allMatch(verdicts -> last(verdicts).passed());
     }
 
@@ -48,8 +48,7 @@ final class Matrix {
         out.println("|---".repeat(kinds.size() + 1) + "|");
         rows.forEach(outage -> out.println(line(outage.label(), kind -> cell(verdicts(outage, kind)))));
         out.println();
-        out.println(
-                "Times are from the repair until the cluster was healthy. n/a: the store has no membership changes.");
+        out.println("Times are measured from repair to recovery. n/a: the store does not support membership changes.");
         for (Outage outage : rows) {
             for (Kind kind : kinds) {
                 List<Verdict> verdicts = verdicts(outage, kind);

@@ -6,10 +6,10 @@ import java.util.List;
  * A differential test scenario in which one member is down for 30 s while clients overwrite a few keys.
  *
  * @param label the name in the result table
- * @param ofLeader whether the fault targets the leader rather than a follower
- * @param meanwhile the additional activity during the outage
+ * @param targetsLeader whether the fault targets the leader rather than a follower
+ * @param activity the additional activity during the outage
  */
-record Outage(String label, boolean ofLeader, Fault fault, Meanwhile meanwhile) {
+record Outage(String label, boolean targetsLeader, Fault fault, Activity activity) {
     /** All scenarios, starting with those that leave the cluster reusable. */
     static final List<Outage> ALL = List.of(
             leader(Fault.KILL_NODE),
@@ -21,14 +21,14 @@ record Outage(String label, boolean ofLeader, Fault fault, Meanwhile meanwhile) 
             follower(Fault.KILL_SIDECAR),
             follower(Fault.PAUSE_SIDECAR),
             follower(Fault.PARTITION),
-            new Outage("add-member", false, Fault.KILL_NODE, Meanwhile.ADD_MEMBER),
-            new Outage("replace-member", false, Fault.KILL_SIDECAR, Meanwhile.REPLACE_MEMBER),
-            new Outage("remove-member", false, Fault.KILL_NODE, Meanwhile.REMOVE_MEMBER),
-            new Outage("large-values-kill-node", false, Fault.KILL_NODE, Meanwhile.LARGE_VALUES),
-            new Outage("large-values-pause-node", false, Fault.PAUSE_NODE, Meanwhile.LARGE_VALUES),
-            new Outage("large-store", false, Fault.KILL_NODE, Meanwhile.LARGE_STORE));
+            new Outage("add-member", false, Fault.KILL_NODE, Activity.ADD_MEMBER),
+            new Outage("replace-member", false, Fault.KILL_SIDECAR, Activity.REPLACE_MEMBER),
+            new Outage("remove-member", false, Fault.KILL_NODE, Activity.REMOVE_MEMBER),
+            new Outage("large-values-kill-node", false, Fault.KILL_NODE, Activity.LARGE_VALUES),
+            new Outage("large-values-pause-node", false, Fault.PAUSE_NODE, Activity.LARGE_VALUES),
+            new Outage("large-store", false, Fault.KILL_NODE, Activity.LARGE_STORE));
 
-    enum Meanwhile {
+    enum Activity {
         NOTHING,
         /** A fourth member joins. */
         ADD_MEMBER,
@@ -43,25 +43,25 @@ record Outage(String label, boolean ofLeader, Fault fault, Meanwhile meanwhile) 
     }
 
     private static Outage leader(Fault fault) {
-        return new Outage("leader-" + fault.label(), true, fault, Meanwhile.NOTHING);
+        return new Outage("leader-" + fault.label(), true, fault, Activity.NOTHING);
     }
 
     private static Outage follower(Fault fault) {
-        return new Outage("follower-" + fault.label(), false, fault, Meanwhile.NOTHING);
+        return new Outage("follower-" + fault.label(), false, fault, Activity.NOTHING);
     }
 
     boolean changesMembers() {
-        return meanwhile == Meanwhile.ADD_MEMBER
-                || meanwhile == Meanwhile.REPLACE_MEMBER
-                || meanwhile == Meanwhile.REMOVE_MEMBER;
+        return activity == Activity.ADD_MEMBER
+                || activity == Activity.REPLACE_MEMBER
+                || activity == Activity.REMOVE_MEMBER;
     }
 
     /** Returns whether a single cluster can saturate two cores in this scenario. */
     boolean isHeavy() {
-        return meanwhile == Meanwhile.LARGE_VALUES || meanwhile == Meanwhile.LARGE_STORE;
+        return activity == Activity.LARGE_VALUES || activity == Activity.LARGE_STORE;
     }
 
     boolean leavesClusterReusable() {
-        return meanwhile == Meanwhile.NOTHING;
+        return activity == Activity.NOTHING;
     }
 }

@@ -38,12 +38,12 @@ final class OutageRun {
      */
     private static final Duration HEAVY_PAUSE = Duration.ofSeconds(3);
 
-    private static final int ENOUGH_WRITES = 4;
+    private static final int MIN_WRITES = 4;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Outage outage;
     private final Cluster cluster;
-    private final Lock cores;
+    private final Lock cpuLock;
     private final History history = new History(System::nanoTime);
     private final List<String> violations = new ArrayList<>();
     private final List<String> suspicions = new ArrayList<>();
@@ -51,11 +51,11 @@ final class OutageRun {
     private int fences;
     private int toleratedLateWrites;
 
-    /** @param cores the lock to hold during CPU-intensive work that would starve other clusters */
-    OutageRun(Outage outage, Cluster cluster, Lock cores) {
+    /** @param cpuLock the lock to hold during CPU-intensive work that would starve other clusters */
+    OutageRun(Outage outage, Cluster cluster, Lock cpuLock) {
         this.outage = outage;
         this.cluster = cluster;
-        this.cores = cores;
+        this.cpuLock = cpuLock;
     }
 
     Verdict run() throws InterruptedException {
@@ -74,22 +74,22 @@ final class OutageRun {
         List<Member> followers = cluster.members().stream()
                 .filter(member -> !member.equals(leader))
                 .toList();
-        Member victim = outage.ofLeader() ? leader : followers.get(0);
-        Member survivor = outage.ofLeader() ? followers.get(0) : leader;
+        Member victim = outage.targetsLeader() ? leader : followers.get(0);
+        Member survivor = outage.targetsLeader() ? followers.get(0) : leader;
         Member third = followers.get(1);
         List<Member> serving = serving(survivor, third);
 
         try (Overwrites overwrites = new Overwrites(outage.label(), history, survivor.store());
                 WriteLoad load = WriteLoad.start(overwrites.clients(serving), outage.isHeavy() ? HEAVY_PAUSE : PAUSE)) {
-            load.awaitMore(ENOUGH_WRITES, TIMEOUT);
+            load.awaitMore(MIN_WRITES, TIMEOUT);
             overwrites.burstAround(() -> outage.fault().inject(cluster, victim), serving);
             long repairAt = System.nanoTime() + OUTAGE.toNanos();
-            exclusively(() -> meanwhile(victim, survivor, third));
+            exclusively(() -> activity(victim, survivor, third));
             TimeUnit.NANOSECONDS.sleep(repairAt - System.nanoTime());
-            load.awaitMore(ENOUGH_WRITES, TIMEOUT);
+            load.awaitMore(MIN_WRITES, TIMEOUT);
             fences = overwrites.fences();
-            if (outage.ofLeader() && fences == 0) {
-                suspicions.add("no write was abandoned, so a late write could not be detected");
+            if (outage.targetsLeader() && fences == 0) {
+                suspicions.add("no write was abandoned, so the late-write check was not exercised");
             }
             exclusively(() -> repair(victim, survivor));
         }
@@ -100,7 +100,7 @@ final class OutageRun {
      * transport.
      */
     private List<Member> serving(Member survivor, Member third) {
-        if (outage.meanwhile() == Outage.Meanwhile.LARGE_STORE) {
+        if (outage.activity() == Outage.Activity.LARGE_STORE) {
             // A follower does not forward proposals while saving a snapshot, which is slow on a busy machine.
             return List.of(survivor);
         }
@@ -108,8 +108,8 @@ final class OutageRun {
         return outage.fault().stopsNode(cluster.kind()) ? List.of(survivor, third) : cluster.members();
     }
 
-    private void meanwhile(Member victim, Member survivor, Member third) {
-        switch (outage.meanwhile()) {
+    private void activity(Member victim, Member survivor, Member third) {
+        switch (outage.activity()) {
             case NOTHING -> {}
             case ADD_MEMBER -> cluster.addMember(survivor);
             case REPLACE_MEMBER -> {
@@ -157,7 +157,7 @@ final class OutageRun {
     /** Verifies the final values. Reads one key at a time because dumping a large store would stall the node. */
     private void checkValues() throws InterruptedException {
         cluster.awaitHealthy(outage.label() + "-end", TIMEOUT);
-        List<History.Violation> wrong = new ArrayList<>();
+        List<History.Violation> found = new ArrayList<>();
         for (String key : history.keys()) {
             Set<Optional<String>> values = new HashSet<>();
             Cluster.await("equal values of " + key, TIMEOUT).until(() -> {
@@ -167,18 +167,18 @@ final class OutageRun {
                 }
                 return values.size() == 1;
             });
-            history.violation(key, values.iterator().next()).ifPresent(wrong::add);
+            history.violation(key, values.iterator().next()).ifPresent(found::add);
         }
         // Streams in etcd 3.7 have no read timeout, so they survive a pause or partition and then deliver stale
         // proposals.
         if (cluster.kind() == Kind.CONTROL && !outage.fault().kills()) {
             toleratedLateWrites =
-                    (int) wrong.stream().filter(History.Violation::isLateWrite).count();
-            wrong.removeIf(History.Violation::isLateWrite);
+                    (int) found.stream().filter(History.Violation::isLateWrite).count();
+            found.removeIf(History.Violation::isLateWrite);
         }
-        if (!wrong.isEmpty()) {
+        if (!found.isEmpty()) {
             violations.add(
-                    wrong.get(0).description() + (wrong.size() > 1 ? " (" + wrong.size() + " keys are wrong)" : ""));
+                    found.get(0).description() + (found.size() > 1 ? " (" + found.size() + " keys affected)" : ""));
         }
     }
 
@@ -192,11 +192,11 @@ final class OutageRun {
             phase.run();
             return;
         }
-        cores.lockInterruptibly();
+        cpuLock.lockInterruptibly();
         try {
             phase.run();
         } finally {
-            cores.unlock();
+            cpuLock.unlock();
         }
     }
 }

@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param faults the number of faults
  * @param acknowledged the number of acknowledged writes
- * @param refused the number of writes that were rejected or timed out, which is normal during a fault
+ * @param failed the number of writes that were rejected or timed out, which is normal during a fault
  * @param lost the number of acknowledged writes missing at the end; must be 0
  * @param equal whether the replicas converged after each fault
  * @param healthyAfter the longest time from healing a fault until all members accepted and replicated writes
@@ -16,7 +16,7 @@ import java.time.Duration;
 record Outcome(
         int faults,
         long acknowledged,
-        long refused,
+        long failed,
         long lost,
         boolean equal,
         Duration healthyAfter,
@@ -32,7 +32,7 @@ record Outcome(
         return new Outcome(
                 faults + next.faults,
                 acknowledged + next.acknowledged,
-                refused + next.refused,
+                failed + next.failed,
                 lost + next.lost,
                 equal && next.equal,
                 max(healthyAfter, next.healthyAfter),
@@ -45,7 +45,7 @@ record Outcome(
     }
 
     /** Returns whether the cluster recovered within {@link #HEALTHY_WITHIN}. */
-    boolean isPrompt() {
+    boolean recoveredInTime() {
         return healthyAfter.compareTo(HEALTHY_WITHIN) <= 0;
     }
 

@@ -126,7 +126,7 @@ final class Overwrites implements AutoCloseable {
     public void close() {
         timer.shutdownNow();
         writers.shutdownNow();
-        Cluster.await("end of the last write", Duration.ofMinutes(1))
+        Cluster.await("in-flight writes to finish", Duration.ofMinutes(1))
                 .until(() -> timer.isTerminated() && writers.isTerminated());
     }
 }

@@ -34,7 +34,7 @@ record SafetyLog(long checkers, List<String> violations) {
     }
 
     /** Returns whether all members ran a checker. Otherwise, the absence of violations proves nothing. */
-    boolean isWhole() {
+    boolean isComplete() {
         return checkers >= Cluster.SIZE;
     }
 }

@@ -44,7 +44,7 @@ interface Scenario {
     }
 
     /** Returns a scenario that injects one fault into the leader, where it is most disruptive. */
-    static Scenario ofTheLeader(Fault fault) {
+    static Scenario leaderFault(Fault fault) {
         return new Scenario() {
             @Override
             public String label() {

@@ -26,13 +26,13 @@ record Step(Fault fault, Member member) {
     private static final Duration SLOW_PAUSE = Duration.ofMillis(200);
 
     /** Number of writes that must succeed before the fault, and again during it. */
-    private static final int ENOUGH_WRITES = 20;
+    private static final int MIN_WRITES = 20;
 
     /** Minimum fault duration, long enough for the followers to detect a lost leader. */
-    private static final Duration BROKEN = Duration.ofSeconds(2);
+    private static final Duration MIN_FAULT_DURATION = Duration.ofSeconds(2);
 
     /** Recovery timeout. The table separately reports recoveries that miss the shorter target. */
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
     /**
      * Injects the fault, heals it, and verifies the result.
@@ -45,17 +45,17 @@ record Step(Fault fault, Member member) {
         WriteLoad writers = WriteLoad.start(clients(cluster, name, acknowledged), PAUSE);
         Duration healthyAfter;
         try (writers) {
-            writers.awaitMore(ENOUGH_WRITES, PATIENCE);
+            writers.awaitMore(MIN_WRITES, RECOVERY_TIMEOUT);
             fault.inject(cluster, member);
-            if (fault.lasts()) {
-                Thread.sleep(BROKEN.toMillis());
-                writers.awaitMore(ENOUGH_WRITES, PATIENCE);
+            if (fault.needsHealing()) {
+                Thread.sleep(MIN_FAULT_DURATION.toMillis());
+                writers.awaitMore(MIN_WRITES, RECOVERY_TIMEOUT);
                 fault.heal(cluster, member);
             }
             writers.setPause(SLOW_PAUSE);
-            healthyAfter = cluster.awaitHealthy(name, PATIENCE);
+            healthyAfter = cluster.awaitHealthy(name, RECOVERY_TIMEOUT);
         }
-        Optional<Replica> agreed = cluster.awaitEqualReplicas(PATIENCE);
+        Optional<Replica> agreed = cluster.awaitEqualReplicas(RECOVERY_TIMEOUT);
         return new Outcome(
                 1,
                 acknowledged.size(),

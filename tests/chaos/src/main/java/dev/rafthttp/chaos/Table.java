@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Collects the results and prints the table shown in docs/design/cluster-tests.md. */
 final class Table {
-    private static final double MILLIS_A_SECOND = 1e3;
+    private static final double MILLIS_PER_SECOND = 1e3;
 
     private final List<String> lines = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
@@ -29,8 +29,8 @@ final class Table {
             problems.add(kind.label() + " " + scenario.label() + ": " + outcome.lost() + " acknowledged writes lost, "
                     + "replicas " + (outcome.equal() ? "equal" : "different"));
         }
-        if (!outcome.isPrompt()) {
-            late.add("%s %s: healthy after %.1f s, expected %d s at most"
+        if (!outcome.recoveredInTime()) {
+            late.add("%s %s: healthy after %.1f s, target is %d s"
                     .formatted(
                             kind.label(),
                             scenario.label(),
@@ -41,16 +41,16 @@ final class Table {
 
     /** Adds the safety checker's findings for all scenarios run on a cluster. */
     void add(Kind kind, SafetyLog found) {
-        safety.add(kind.label() + ": " + found.violations().size() + " violations of Raft's safety");
+        safety.add(kind.label() + ": " + found.violations().size() + " Raft safety violations");
         found.violations().forEach(line -> problems.add(kind.label() + ": " + line));
-        if (!found.isWhole()) {
-            problems.add(kind.label() + ": Raft's safety was not checked at each member");
+        if (!found.isComplete()) {
+            problems.add(kind.label() + ": safety checker did not run on every member");
         }
     }
 
     /** Records a scenario that did not complete. */
-    void addFailure(Kind kind, String what, Exception failure) {
-        problems.add(kind.label() + " " + what + ": " + failure.getMessage());
+    void addFailure(Kind kind, String description, Exception failure) {
+        problems.add(kind.label() + " " + description + ": " + failure.getMessage());
     }
 
     void print(PrintStream out) {
@@ -61,7 +61,7 @@ final class Table {
         lines.forEach(out::println);
         out.println();
         safety.forEach(out::println);
-        late.forEach(what -> out.println("LATE: " + what));
+        late.forEach(description -> out.println("LATE: " + description));
         problems.forEach(problem -> out.println("PROBLEM: " + problem));
     }
 
@@ -69,11 +69,11 @@ final class Table {
      * Returns whether all scenarios completed without data loss or safety violations. Recovery times are ignored
      * because they depend on the machine.
      */
-    boolean isGood() {
+    boolean isSuccessful() {
         return problems.isEmpty();
     }
 
     static double seconds(Duration duration) {
-        return duration.toMillis() / MILLIS_A_SECOND;
+        return duration.toMillis() / MILLIS_PER_SECOND;
     }
 }

@@ -32,7 +32,7 @@ class ComposeFilesIT {
 
     @ParameterizedTest(name = "{0} {1}")
     @MethodSource("programsAndFiles")
-    void shouldBeReadWithoutAWarning(String program, Kind kind) {
+    void shouldParseWithoutWarnings(String program, Kind kind) {
         List<Object> words = new ArrayList<>(List.of("env"));
         words.addAll(kind.environment());
         words.addAll(List.of(program.split(" ")));
@@ -47,7 +47,7 @@ class ComposeFilesIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldDefineTheServicesOfEachMember(Kind kind) throws Exception {
+    void shouldDefineServicesForEachMember(Kind kind) throws Exception {
         Map<String, Map<String, Object>> file =
                 new Yaml().load(Files.readString(ROOT.resolve(kind.file()), StandardCharsets.UTF_8));
 
@@ -58,7 +58,7 @@ class ComposeFilesIT {
                         .toList()));
         assertThat(file.get("networks")).containsKey("peers");
         assertThat(file)
-                .as("docker compose 2 warns of a version, and docker-compose 1.29 needs none")
+                .as("Compose 2 warns about the version key, and Compose 1.29 does not require it")
                 .doesNotContainKey("version");
     }
 }

@@ -16,7 +16,7 @@ class HistoryTest {
     private final History history = new History(now::get);
 
     @Test
-    void shouldRejectAbandonedWriteWhenItOverwritesOneIssuedFiveSecondsLater() throws Exception {
+    void shouldRejectAbandonedWriteAppliedAfterGracePeriod() throws Exception {
         Optional<String> old = abandon();
         now.addAndGet(Duration.ofSeconds(5).toNanos());
         Optional<String> fence = acknowledge();
@@ -27,7 +27,7 @@ class HistoryTest {
     }
 
     @Test
-    void shouldAcceptAbandonedWriteWhenNextWriteWasIssuedSooner() throws Exception {
+    void shouldAcceptAbandonedWriteAppliedWithinGracePeriod() throws Exception {
         Optional<String> old = abandon();
         now.addAndGet(Duration.ofMillis(4_999).toNanos());
         acknowledge();
@@ -45,7 +45,7 @@ class HistoryTest {
     }
 
     @Test
-    void shouldRejectOlderMissingOrDamagedValueWhenWriteWasAcknowledged() throws Exception {
+    void shouldRejectStaleMissingOrCorruptValue() throws Exception {
         Optional<String> first = acknowledge();
         Optional<String> second = acknowledge();
 

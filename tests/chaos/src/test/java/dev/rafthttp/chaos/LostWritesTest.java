@@ -19,13 +19,13 @@ class LostWritesTest {
     }
 
     @Test
-    void shouldCountAWriteAsLostWhenItIsGoneOrChanged() {
+    void shouldCountMissingOrChangedWriteAsLost() {
         assertThat(written.lostIn(Map.of("a", "1", "b", "2", "c", "3"))).isEmpty();
         assertThat(written.lostIn(Map.of("a", "other"))).containsExactly("a", "b");
     }
 
     @Test
-    void shouldCountAllAsLostWhenTheReplicasDiffer() {
+    void shouldCountAllWritesAsLostWhenReplicasDiffer() {
         assertThat(Step.lost(written, Optional.empty())).isEqualTo(2);
     }
 }

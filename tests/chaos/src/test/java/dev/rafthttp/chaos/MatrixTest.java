@@ -17,12 +17,12 @@ class MatrixTest {
     private final Matrix matrix = new Matrix(List.of(Kind.CONTROL, Kind.KV_GO, Kind.KV));
 
     @Test
-    void shouldFailWithoutRepetitionWhenStoreHasViolation() {
+    void shouldFailWithoutRetryOnViolation() {
         matrix.add(OUTAGE, Kind.CONTROL, PASSED);
         matrix.add(OUTAGE, Kind.KV_GO, new Verdict(List.of("late write"), 0, List.of("election"), Duration.ZERO, 4));
 
         assertThat(matrix.isInconclusive(OUTAGE, Kind.KV_GO)).isFalse();
-        assertThat(matrix.isGood()).isFalse();
+        assertThat(matrix.isSuccessful()).isFalse();
         assertThat(printed())
                 .contains("| scenario | control | kv-go | kv |")
                 .contains("| leader-kill-node | pass, 1.2 s | FAILED | n/a |")
@@ -30,14 +30,14 @@ class MatrixTest {
     }
 
     @Test
-    void shouldPassAndReportElectionWhenRepetitionHasNone() {
+    void shouldPassAndReportElectionWhenRetrySucceeds() {
         matrix.add(OUTAGE, Kind.KV_GO, ELECTION);
         assertThat(matrix.isInconclusive(OUTAGE, Kind.KV_GO)).isTrue();
-        assertThat(matrix.isGood()).isFalse();
+        assertThat(matrix.isSuccessful()).isFalse();
 
         matrix.add(OUTAGE, Kind.KV_GO, PASSED);
 
-        assertThat(matrix.isGood()).isTrue();
+        assertThat(matrix.isSuccessful()).isTrue();
         assertThat(printed())
                 .contains("pass, 1.2 s (attempt 2)")
                 .contains("REPEATED: kv-go leader-kill-node: election");

@@ -11,20 +11,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SafetyLogTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void shouldFindViolationsAndTheMembersThatAreChecked() throws IOException {
+    void shouldParseViolationsAndCheckerCount() throws IOException {
         String begin = "2026-12-24T03:30:00Z INFO " + SafetyLog.CHECKED + " in the messages that pass\n";
         String violation = "relay-b_1 | 2026-12-24T03:30:01Z ERROR single-vote is violated: member 1 voted twice\n";
-        Path log = folder.resolve("log");
+        Path log = directory.resolve("log");
 
         Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "etcd-a_1 | elected\n" + violation);
         SafetyLog two = SafetyLog.read(log);
         Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "relay-c_1 | " + begin);
 
         assertThat(two).isEqualTo(new SafetyLog(2, List.of(violation.strip())));
-        assertThat(two.isWhole()).isFalse();
-        assertThat(SafetyLog.read(log).isWhole()).isTrue();
+        assertThat(two.isComplete()).isFalse();
+        assertThat(SafetyLog.read(log).isComplete()).isTrue();
     }
 }

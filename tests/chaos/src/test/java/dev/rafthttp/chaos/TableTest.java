@@ -22,64 +22,64 @@ class TableTest {
     }
 
     @Test
-    void shouldBeGoodWhenNothingIsLostAndAllIsHealthyInTime() {
-        table.add(Kind.KV, Scenario.ofTheLeader(Fault.KILL_NODE), GOOD);
+    void shouldPassWhenClusterRecoversWithoutLoss() {
+        table.add(Kind.KV, Scenario.leaderFault(Fault.KILL_NODE), GOOD);
 
-        assertThat(table.isGood()).isTrue();
+        assertThat(table.isSuccessful()).isTrue();
         assertThat(printed())
                 .contains("| kv | kill-node | 1 | 1,234 | 0 | equal | 2.3 s | 0.4 s |")
                 .doesNotContain("PROBLEM");
     }
 
     @Test
-    void shouldNameTheProblemWhenAWriteIsLost() {
+    void shouldReportLostWrites() {
         table.add(
                 Kind.ETCD,
                 Scenario.rollingRestart(),
                 GOOD.and(new Outcome(1, 10, 0, 3, true, Duration.ZERO, Duration.ZERO)));
 
-        assertThat(table.isGood()).isFalse();
+        assertThat(table.isSuccessful()).isFalse();
         assertThat(printed()).contains("PROBLEM: etcd rolling-restart: 3 acknowledged writes lost, replicas equal");
     }
 
     @Test
-    void shouldNameTheProblemWhenReplicasDifferOnce() {
+    void shouldReportDivergedReplicas() {
         Outcome different = new Outcome(1, 10, 0, 0, false, Duration.ZERO, Duration.ZERO);
         table.add(Kind.KV, Scenario.random(1, 10), GOOD.and(different).and(GOOD));
 
-        assertThat(table.isGood()).isFalse();
+        assertThat(table.isSuccessful()).isFalse();
         assertThat(printed())
                 .contains("| DIFFERENT |")
                 .contains("PROBLEM: kv random-1: 0 acknowledged writes lost, replicas different");
     }
 
     @Test
-    void shouldNotBeGoodWhenAScenarioCameToNoEnd() {
+    void shouldFailWhenScenarioDoesNotComplete() {
         table.addFailure(Kind.KV, "random-1", new IllegalStateException("no leader within 60 s"));
 
-        assertThat(table.isGood()).isFalse();
+        assertThat(table.isSuccessful()).isFalse();
         assertThat(printed()).contains("PROBLEM: kv random-1: no leader within 60 s");
     }
 
     @Test
-    void shouldNameTheViolationWhenAMemberBrokeAPromiseOfRaft() {
+    void shouldReportSafetyViolation() {
         table.add(Kind.KV, new SafetyLog(3, List.of()));
-        assertThat(table.isGood()).isTrue();
+        assertThat(table.isSuccessful()).isTrue();
 
         table.add(Kind.ETCD, new SafetyLog(3, List.of("relay-a: single-vote is violated: …")));
 
-        assertThat(table.isGood()).isFalse();
+        assertThat(table.isSuccessful()).isFalse();
         assertThat(printed())
-                .contains("kv: 0 violations of Raft's safety")
-                .contains("etcd: 1 violations of Raft's safety")
+                .contains("kv: 0 Raft safety violations")
+                .contains("etcd: 1 Raft safety violations")
                 .contains("PROBLEM: etcd: relay-a: single-vote is violated: …");
     }
 
     @Test
-    void shouldNotBeGoodWhenAMemberWasNotChecked() {
+    void shouldFailWhenSafetyCheckerIsMissing() {
         table.add(Kind.KV, new SafetyLog(2, List.of()));
 
-        assertThat(table.isGood()).isFalse();
-        assertThat(printed()).contains("PROBLEM: kv: Raft's safety was not checked at each member");
+        assertThat(table.isSuccessful()).isFalse();
+        assertThat(printed()).contains("PROBLEM: kv: safety checker did not run on every member");
     }
 }

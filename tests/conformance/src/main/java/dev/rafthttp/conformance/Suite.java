@@ -3,9 +3,9 @@ package dev.rafthttp.conformance;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import dev.rafthttp.conformance.cases.BrokenRuleException;
 import dev.rafthttp.conformance.cases.Case;
 import dev.rafthttp.conformance.cases.Cases;
+import dev.rafthttp.conformance.cases.ProtocolViolationException;
 import dev.rafthttp.conformance.member.Dialect;
 import dev.rafthttp.conformance.member.Fixture;
 import dev.rafthttp.conformance.member.Subject;
@@ -43,7 +43,7 @@ final class Suite {
                 .filter(each -> each.id().matches("(" + cases + ").*"))
                 .toList();
         if (selected.isEmpty()) {
-            throw new IllegalArgumentException("no case ID begins with " + cases);
+            throw new IllegalArgumentException("no test case matches '" + cases + "'");
         }
         Suite suite =
                 new Suite(new Subject(new Fixture(command), dialect, directory, timeoutFactor), timeoutFactor > 1);
@@ -53,15 +53,15 @@ final class Suite {
     }
 
     private void run(Case test) throws IOException, InterruptedException {
-        test.hindrance(subject).ifPresent(reason -> abort("the implementation " + reason));
-        subject.forget();
+        test.skipReason(subject).ifPresent(reason -> abort("the implementation " + reason));
+        subject.clearDeliveries();
         Optional<Exception> failure = attempt(test);
         if (failure.isPresent() && retry && subject.isAlive()) {
             // On a loaded machine, a 1.5 s stall makes the suite itself violate the protocol.
             subject.settle();
             failure = attempt(test);
         }
-        Optional<String> crash = subject.reviveIfDead();
+        Optional<String> crash = subject.restartIfDead();
         if (crash.isPresent() || failure.isPresent()) {
             String actual = crash.isPresent() ? crash.get() : describe(failure.get());
             throw new AssertionError(
@@ -80,14 +80,14 @@ final class Suite {
         try {
             test.script().run(subject);
             return Optional.empty();
-        } catch (BrokenRuleException | IOException e) {
+        } catch (ProtocolViolationException | IOException e) {
             return Optional.of(e);
         }
     }
 
     /** Returns the failure message, truncated because it can be megabytes long. */
     private static String describe(Exception failure) {
-        return failure.getMessage() == null ? "the connection ended" : "%.400s".formatted(failure.getMessage());
+        return failure.getMessage() == null ? "connection closed" : "%.400s".formatted(failure.getMessage());
     }
 
     private void stop() {

@@ -2,7 +2,7 @@ package dev.rafthttp.conformance;
 
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import dev.rafthttp.conformance.cases.NotOfferedException;
+import dev.rafthttp.conformance.cases.UnsupportedFeatureException;
 import dev.rafthttp.conformance.member.Dialect;
 import dev.rafthttp.testkit.Jvm;
 import java.nio.file.Path;
@@ -23,17 +23,17 @@ class ConformanceIT {
     private Path directory;
 
     @TestFactory
-    Stream<DynamicTest> sidecarInThePushDialect() throws Exception {
+    Stream<DynamicTest> shouldPassAsSidecarInPushDialect() throws Exception {
         return sidecar(Dialect.PUSH);
     }
 
     @TestFactory
-    Stream<DynamicTest> sidecarInEtcdsDialect() throws Exception {
+    Stream<DynamicTest> shouldPassAsSidecarInEtcdDialect() throws Exception {
         return sidecar(Dialect.ETCD);
     }
 
     @TestFactory
-    Stream<DynamicTest> relay() throws Exception {
+    Stream<DynamicTest> shouldPassAsRelay() throws Exception {
         return run(
                 Dialect.ETCD,
                 Set.of("msgapp.corrupt", "msgapp.entries"),
@@ -69,7 +69,8 @@ class ConformanceIT {
                     try {
                         test.getExecutable().execute();
                     } catch (TestAbortedException skipped) {
-                        if (skipped instanceof NotOfferedException || required.contains(test.getDisplayName())) {
+                        if (skipped instanceof UnsupportedFeatureException
+                                || required.contains(test.getDisplayName())) {
                             throw new AssertionError(test.getDisplayName() + " was skipped", skipped);
                         }
                         throw skipped;

@@ -29,18 +29,18 @@ class SuiteIT {
     }
 
     @Test
-    void shouldGiveEachCaseItsOwnId() {
+    void shouldHaveUniqueCaseIds() {
         assertThat(Cases.all()).extracting(Case::id).doesNotHaveDuplicates();
     }
 
     @Test
-    void shouldRestartTheImplementationWhenACaseCrashesIt() throws Exception {
+    void shouldRestartImplementationAfterCrash() throws Exception {
         try (Stream<DynamicTest> suite = start("{port}", "self.members|post.other-cluster")) {
             Map<String, Executable> cases =
                     suite.collect(Collectors.toMap(DynamicTest::getDisplayName, DynamicTest::getExecutable));
 
             assertThatThrownBy(cases.get("self.members")::execute)
-                    .hasMessageStartingWith("the process ended: asked for members");
+                    .hasMessageStartingWith("process exited: asked for members");
             assertThatThrownBy(cases.get("post.other-cluster")::execute)
                     .hasMessageStartingWith("200")
                     .hasMessageContainingAll("expected: 412 `cluster ID mismatch`", "section 7.");
@@ -48,14 +48,14 @@ class SuiteIT {
     }
 
     @Test
-    void shouldShowTheOutputWhenTheImplementationDoesNotStart() {
+    void shouldReportOutputWhenStartupFails() {
         assertThatThrownBy(() -> start("no-port", ""))
                 .hasMessageContainingAll("did not start", "NumberFormatException");
     }
 
     @Test
-    void shouldFailWhenNoCaseIsSelectedOrAPlaceholderIsUnknown() {
-        assertThatThrownBy(() -> start("{port}", "x")).hasMessage("no case ID begins with x");
-        assertThatThrownBy(() -> start("{nobody}", "")).hasMessageContaining("{nobody} is not a placeholder");
+    void shouldRejectUnknownCaseOrPlaceholder() {
+        assertThatThrownBy(() -> start("{port}", "x")).hasMessage("no test case matches 'x'");
+        assertThatThrownBy(() -> start("{nobody}", "")).hasMessageContaining("unknown placeholder {nobody}");
     }
 }

@@ -11,17 +11,17 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * extension automatically in every module that uses the testkit.
  */
 public final class AwaitDefaults implements BeforeAllCallback {
-    private static final long FIRST_PAUSE_MILLIS = 10;
-    private static final long LONGEST_PAUSE_MILLIS = 100;
+    private static final long MIN_POLL_MILLIS = 10;
+    private static final long MAX_POLL_MILLIS = 100;
 
     /** Awaitility's default of 10 s is too short for a busy machine. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Override
     public void beforeAll(ExtensionContext context) {
         Awaitility.setDefaultPollDelay(Duration.ZERO);
-        Awaitility.setDefaultPollInterval((looks, last) ->
-                Duration.ofMillis(Math.min(Math.max(FIRST_PAUSE_MILLIS, 2L * looks), LONGEST_PAUSE_MILLIS)));
-        Awaitility.setDefaultTimeout(PATIENCE);
+        Awaitility.setDefaultPollInterval(
+                (polls, last) -> Duration.ofMillis(Math.min(Math.max(MIN_POLL_MILLIS, 2L * polls), MAX_POLL_MILLIS)));
+        Awaitility.setDefaultTimeout(TIMEOUT);
     }
 }

@@ -11,7 +11,7 @@ public final class Checkout {
     private static final Path ROOT = rootAbove(codeSource())
             .or(() -> rootAbove(Path.of("").toAbsolutePath()))
             .orElseThrow(() -> new IllegalStateException(
-                    "there is no checkout above " + codeSource() + " or above the working directory"));
+                    "cannot find the repository root from " + codeSource() + " or the working directory"));
 
     private Checkout() {}
 
@@ -39,8 +39,8 @@ public final class Checkout {
     }
 
     private static Optional<Path> rootAbove(Path start) {
-        return Stream.iterate(start, folder -> folder != null, Path::getParent)
-                .filter(folder -> Files.exists(folder.resolve("tests/testkit/pom.xml")))
+        return Stream.iterate(start, directory -> directory != null, Path::getParent)
+                .filter(directory -> Files.exists(directory.resolve("tests/testkit/pom.xml")))
                 .findFirst();
     }
 

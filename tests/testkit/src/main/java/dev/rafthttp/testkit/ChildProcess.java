@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChildProcess implements AutoCloseable {
     /** Timeout for startup and shutdown. A JVM can take 30 s for either on a busy machine. */
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
 
@@ -75,17 +75,16 @@ public final class ChildProcess implements AutoCloseable {
     /** Waits until {@code GET /healthz} succeeds. Fails immediately with the process output if the process exits. */
     public ChildProcess awaitHealthy(URI api) {
         HttpClient client = HttpClient.newHttpClient();
-        HttpRequest health = HttpRequest.newBuilder(api.resolve("/healthz"))
-                .timeout(PATIENCE)
-                .build();
+        HttpRequest health =
+                HttpRequest.newBuilder(api.resolve("/healthz")).timeout(TIMEOUT).build();
         await("/healthz of " + this)
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> !isAlive()
                         || client.send(health, BodyHandlers.discarding()).statusCode() == 200);
         if (!isAlive()) {
             throw new Command.FailedException(
-                    this + " ended with status " + process.exitValue() + "; it printed\n" + output());
+                    this + " exited with status " + process.exitValue() + "; output:\n" + output());
         }
         return this;
     }
@@ -108,7 +107,7 @@ public final class ChildProcess implements AutoCloseable {
     public int awaitExit(Duration limit) {
         if (!endsWithin(limit)) {
             throw new Command.FailedException(
-                    this + " has not ended within " + limit.toSeconds() + " s; it printed\n" + output());
+                    this + " did not exit within " + limit.toSeconds() + " s; output:\n" + output());
         }
         return process.exitValue();
     }
@@ -116,14 +115,14 @@ public final class ChildProcess implements AutoCloseable {
     /** Sends SIGTERM, waits for the process to exit, and returns its status. Throws on timeout. */
     public int terminate() {
         process.destroy();
-        return awaitExit(PATIENCE);
+        return awaitExit(TIMEOUT);
     }
 
     /** Sends SIGKILL to the process and its descendants and waits for the process to exit. */
     public void kill() {
         killTree(process);
         // Wait uninterruptibly because this also runs as cleanup after a test timeout.
-        process.onExit().orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+        process.onExit().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     }
 
     private static void killTree(Process root) {

@@ -63,10 +63,10 @@ public final class Command {
      */
     public static Path find(String program) {
         return Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                .map(folder -> Path.of(folder, program))
+                .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)
                 .findFirst()
-                .orElseThrow(() -> new FailedException(program + " is not on the PATH: .ci/install installs it"));
+                .orElseThrow(() -> new FailedException(program + " not found on the PATH; run .ci/install"));
     }
 
     /** Returns the program and its arguments, for use with a wrapper such as {@code nsenter}. */
@@ -75,8 +75,8 @@ public final class Command {
     }
 
     /** Sets the working directory. */
-    public Command in(Path folder) {
-        builder.directory(folder.toFile());
+    public Command in(Path directory) {
+        builder.directory(directory.toFile());
         return this;
     }
 
@@ -129,7 +129,7 @@ public final class Command {
             try (ChildProcess child = new ChildProcess(launch(), toString(), stdout)) {
                 child.process().getOutputStream().close();
                 if (!child.endsWithin(timeout)) {
-                    throw new FailedException(this + " has not ended within " + timeout.toSeconds() + " s; it printed\n"
+                    throw new FailedException(this + " did not exit within " + timeout.toSeconds() + " s; output:\n"
                             + child.output() + ChildProcess.read(stderr));
                 }
                 return new Result(child.process().exitValue(), child.output(), ChildProcess.read(stderr));
@@ -138,7 +138,7 @@ public final class Command {
                 Files.delete(stderr);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot keep the output of " + this, e);
+            throw new UncheckedIOException("cannot capture the output of " + this, e);
         }
     }
 
@@ -151,7 +151,7 @@ public final class Command {
         Result result = run();
         if (result.status() != 0) {
             throw new FailedException(
-                    this + " ended with status " + result.status() + "; it printed\n" + result.output());
+                    this + " exited with status " + result.status() + "; output:\n" + result.output());
         }
         return result.stdout();
     }

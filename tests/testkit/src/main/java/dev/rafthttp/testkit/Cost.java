@@ -18,22 +18,22 @@ public final class Cost {
     private static final int LONG_BYTES = 64 << 10;
 
     /** One in this many generated inputs is repeated. {@link FuzzCorpus} repeats every corpus input. */
-    private static final int RARELY = 1024;
+    private static final int REPEAT_ONE_IN = 1024;
 
     /**
      * CPU limit per input. {@code .ci/fuzz} sets it to ten times the cost of the slowest target, well below quadratic
      * cost. Effectively unlimited in regular builds, where the JVM is cold.
      */
-    private static final long MOST_NANOS = TimeUnit.MILLISECONDS.toNanos(Long.getLong("fuzz.cpuMillis", 3_600_000));
+    private static final long MAX_CPU_NANOS = TimeUnit.MILLISECONDS.toNanos(Long.getLong("fuzz.cpuMillis", 3_600_000));
 
     /** Allowance for Jazzer's instrumentation, which can allocate up to 30 times as much as the code under test. */
-    private static final int INSTRUMENTED = Long.getLong("fuzz.cpuMillis") == null ? 1 : 10;
+    private static final int INSTRUMENTATION_FACTOR = Long.getLong("fuzz.cpuMillis") == null ? 1 : 10;
 
     /** Consecutive overruns required to fail. The first run includes class loading and compilation. */
-    private static final int TRIES = 3;
+    private static final int MAX_ATTEMPTS = 3;
 
     /** Fixed allowance for builders, buffers and the target's own records. */
-    private static final long FREE_BYTES = 1 << 20;
+    private static final long BASE_ALLOWANCE_BYTES = 1 << 20;
 
     private Cost() {}
 
@@ -44,30 +44,30 @@ public final class Cost {
      */
     public static void check(byte[] input, int allocatedPerByte, Consumer<byte[]> target) {
         run(input, allocatedPerByte, target);
-        if (input.length > 0 && Arrays.hashCode(input) % RARELY == 0) {
+        if (input.length > 0 && Arrays.hashCode(input) % REPEAT_ONE_IN == 0) {
             run(repeated(input), allocatedPerByte, target);
         }
     }
 
     private static void run(byte[] input, int allocatedPerByte, Consumer<byte[]> target) {
-        long mostBytes = INSTRUMENTED * (FREE_BYTES + (long) allocatedPerByte * input.length);
-        String excess = excess(input, mostBytes, target);
+        long maxBytes = INSTRUMENTATION_FACTOR * (BASE_ALLOWANCE_BYTES + (long) allocatedPerByte * input.length);
+        String excess = excess(input, maxBytes, target);
         for (int tries = 1; excess != null; tries++) {
-            if (tries == TRIES) {
-                throw new AssertionError("an input of " + input.length + " bytes took " + excess);
+            if (tries == MAX_ATTEMPTS) {
+                throw new AssertionError("input of " + input.length + " bytes used " + excess);
             }
-            excess = excess(input, mostBytes, target);
+            excess = excess(input, maxBytes, target);
         }
     }
 
-    private static @Nullable String excess(byte[] input, long mostBytes, Consumer<byte[]> target) {
+    private static @Nullable String excess(byte[] input, long maxBytes, Consumer<byte[]> target) {
         long bytesBefore = THREADS.getCurrentThreadAllocatedBytes();
-        long began = System.nanoTime();
+        long start = System.nanoTime();
         target.accept(input);
-        boolean tookLong = System.nanoTime() - began > MOST_NANOS;
+        boolean tookLong = System.nanoTime() - start > MAX_CPU_NANOS;
         long bytes = THREADS.getCurrentThreadAllocatedBytes() - bytesBefore;
-        if (bytes > mostBytes) {
-            return bytes + " bytes of heap, more than " + mostBytes;
+        if (bytes > maxBytes) {
+            return bytes + " bytes of heap (limit " + maxBytes + ")";
         }
         return tookLong ? excessiveCpu(input, target) : null;
     }
@@ -77,7 +77,7 @@ public final class Cost {
         long before = THREADS.getCurrentThreadCpuTime();
         target.accept(input);
         long nanos = THREADS.getCurrentThreadCpuTime() - before;
-        return nanos > MOST_NANOS ? nanos + " ns of CPU time, more than " + MOST_NANOS : null;
+        return nanos > MAX_CPU_NANOS ? nanos + " ns of CPU time (limit " + MAX_CPU_NANOS + ")" : null;
     }
 
     /** Repeats the input as often as it fits in {@link #LONG_BYTES}, but at least once. */

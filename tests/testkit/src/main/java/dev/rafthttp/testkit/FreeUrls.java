@@ -33,7 +33,7 @@ public final class FreeUrls {
                 return URI.create("http://127.0.0.1:" + port);
             }
         }
-        throw new IllegalStateException("no port from " + FIRST + " to " + (FIRST + COUNT) + " is free");
+        throw new IllegalStateException("no free port between " + FIRST + " and " + (FIRST + COUNT));
     }
 
     /**
@@ -50,7 +50,7 @@ public final class FreeUrls {
                     Socket closedFirst = listener.accept()) {
                 return closedFirst.isConnected() && client.isConnected();
             }
-        } catch (IOException taken) {
+        } catch (IOException e) {
             return false;
         }
     }

@@ -25,12 +25,13 @@ public final class FuzzCorpus implements ArgumentsProvider {
     public Stream<? extends Arguments> provideArguments(ParameterDeclarations parameters, ExtensionContext context)
             throws IOException, URISyntaxException {
         Class<?> target = context.getRequiredTestClass();
-        URL folder = target.getResource("/fuzz/" + target.getSimpleName());
-        if (folder == null) {
-            throw new IllegalStateException("src/test/resources has no directory fuzz/" + target.getSimpleName());
+        URL directory = target.getResource("/fuzz/" + target.getSimpleName());
+        if (directory == null) {
+            throw new IllegalStateException(
+                    "corpus directory not found: src/test/resources/fuzz/" + target.getSimpleName());
         }
         List<Arguments> inputs = new ArrayList<>();
-        try (Stream<Path> files = Files.list(Path.of(folder.toURI()))) {
+        try (Stream<Path> files = Files.list(Path.of(directory.toURI()))) {
             for (Path file : files.sorted().toList()) {
                 String name = file.getFileName().toString();
                 byte[] input = Files.readAllBytes(file);

@@ -27,7 +27,7 @@ public final class MembershipSequence {
 
     private static final int ROUNDS = 2;
     private static final int CHANGES_PER_ROUND = 3;
-    private static final int NOBODY = 0;
+    private static final int NO_MEMBER = 0;
 
     /** The cluster under test. Each method returns when its change is complete. */
     public interface Cluster {
@@ -63,15 +63,15 @@ public final class MembershipSequence {
     private final Deque<Integer> vacated = new ArrayDeque<>();
     private int lastMember = FOUNDERS;
     private int lastAddress = FOUNDERS;
-    private int stopped = NOBODY;
+    private int stopped = NO_MEMBER;
 
     /**
      * A member that is not removed during the round, because a relay can catch up only through a known relay (ADR 19).
      */
-    private int anchor = NOBODY;
+    private int anchor = NO_MEMBER;
 
     /** The member most recently added or moved in this round. */
-    private int changed = NOBODY;
+    private int changed = NO_MEMBER;
 
     public MembershipSequence(long seed) {
         this.seed = seed;
@@ -99,7 +99,7 @@ public final class MembershipSequence {
                 cluster.awaitConvergence();
             } catch (RuntimeException | AssertionError e) {
                 throw new AssertionError(
-                        "step %d (%s) failed in %s; repeat with %s"
+                        "step %d (%s) failed in %s; reproduce with %s"
                                 .formatted(i + 1, steps.get(i).description(), this, Seed.howToRepeat(seed)),
                         e);
             }
@@ -108,7 +108,7 @@ public final class MembershipSequence {
 
     /** Generates a round of changes. One member is stopped throughout the first round and most later ones. */
     private void generateRound() {
-        changed = NOBODY;
+        changed = NO_MEMBER;
         if (random.nextInt(4) > 0 || steps.isEmpty()) {
             int member = pick(any -> true);
             step("stop " + member, cluster -> cluster.stop(member));
@@ -118,14 +118,14 @@ public final class MembershipSequence {
         for (int i = 0; i < CHANGES_PER_ROUND; i++) {
             generateChange();
         }
-        if (stopped != NOBODY) {
+        if (stopped != NO_MEMBER) {
             // Exercise the hardest case: the stopped member does not know the leader or its current address.
             if (changed != stopped && addresses.containsKey(changed) && random.nextInt(4) > 0) {
                 transferLeadership(changed);
             }
             int member = stopped;
             step("start " + member, cluster -> cluster.start(member));
-            stopped = NOBODY;
+            stopped = NO_MEMBER;
         }
     }
 
@@ -160,7 +160,7 @@ public final class MembershipSequence {
     private int remove(int member) {
         int address = vacate(member);
         if (member == stopped) {
-            stopped = NOBODY;
+            stopped = NO_MEMBER;
         }
         step("remove " + member, cluster -> cluster.remove(member));
         return address;
@@ -193,7 +193,7 @@ public final class MembershipSequence {
     }
 
     private boolean isRemovable(int member) {
-        boolean keepsQuorum = stopped == NOBODY || member == stopped || addresses.size() > FOUNDERS;
+        boolean keepsQuorum = stopped == NO_MEMBER || member == stopped || addresses.size() > FOUNDERS;
         return keepsQuorum && member != anchor;
     }
 

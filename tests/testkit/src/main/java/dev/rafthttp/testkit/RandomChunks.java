@@ -8,21 +8,21 @@ import java.util.SplittableRandom;
 /** Splits fuzz inputs into chunks to simulate network reads. The split is deterministic for a given input. */
 public final class RandomChunks {
     /** Most chunks are shorter than a frame's length prefix, so that every field gets split. */
-    private static final int FEW_BYTES = 12;
+    private static final int SMALL_CHUNK_BYTES = 12;
 
     private RandomChunks() {}
 
     /** Splits the input into consecutive chunks, some of which may be empty. */
     public static List<byte[]> of(byte[] input) {
         SplittableRandom random = new SplittableRandom(Arrays.hashCode(input));
-        List<byte[]> pieces = new ArrayList<>();
+        List<byte[]> chunks = new ArrayList<>();
         int at = 0;
         while (at < input.length) {
-            int size = random.nextInt(4) == 0 ? 1 + random.nextInt(input.length) : random.nextInt(FEW_BYTES);
+            int size = random.nextInt(4) == 0 ? 1 + random.nextInt(input.length) : random.nextInt(SMALL_CHUNK_BYTES);
             int end = Math.min(input.length, at + size);
-            pieces.add(Arrays.copyOfRange(input, at, end));
+            chunks.add(Arrays.copyOfRange(input, at, end));
             at = end;
         }
-        return pieces;
+        return chunks;
     }
 }

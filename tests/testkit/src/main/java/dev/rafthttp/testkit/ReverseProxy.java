@@ -52,28 +52,28 @@ public final class ReverseProxy implements AutoCloseable {
         this.member = member;
         String name = program.name().toLowerCase(Locale.ROOT);
         String chosen = configuration.name().toLowerCase(Locale.ROOT);
-        Path folder = Files.createDirectory(shared.resolve(name + "-" + url.getPort()));
-        Files.copy(certificate(shared), folder.resolve("tls.pem"));
-        Files.copy(shared.resolve("tls.pem.key"), folder.resolve("tls.pem.key"));
-        configure(Checkout.resolve(CONFIGURATIONS + name), chosen, folder);
+        Path directory = Files.createDirectory(shared.resolve(name + "-" + url.getPort()));
+        Files.copy(certificate(shared), directory.resolve("tls.pem"));
+        Files.copy(shared.resolve("tls.pem.key"), directory.resolve("tls.pem.key"));
+        configure(Checkout.resolve(CONFIGURATIONS + name), chosen, directory);
         Command command = switch (program) {
-            case NGINX -> Command.of(Command.find("nginx"), "-p", folder, "-c", "main.conf");
+            case NGINX -> Command.of(Command.find("nginx"), "-p", directory, "-c", "main.conf");
             case HAPROXY -> Command.of(Command.find("haproxy"), "-db", "-f", "chosen.cfg");
             case CADDY ->
                 Command.of(Command.find("caddy"), "run", "--adapter", "caddyfile", "--config", "chosen.caddy")
-                        .env("XDG_DATA_HOME", folder)
-                        .env("XDG_CONFIG_HOME", folder);
+                        .env("XDG_DATA_HOME", directory)
+                        .env("XDG_CONFIG_HOME", directory);
             case TRAEFIK -> Command.of(Command.find("traefik"), "--configFile", "chosen.yml");
-            case APACHE -> Command.of(Command.find("apache2"), "-d", folder, "-f", "main.conf", "-DFOREGROUND");
+            case APACHE -> Command.of(Command.find("apache2"), "-d", directory, "-f", "main.conf", "-DFOREGROUND");
             case GO ->
                 Command.of(goProxy(shared), chosen, url.getAuthority(), tlsUrl.getAuthority(), member.getAuthority());
         };
-        process = command.in(folder).start(folder.resolve("proxy.log"));
-        await(name + " listens")
+        process = command.in(directory).start(directory.resolve("proxy.log"));
+        await(name + " to accept connections")
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> !process.isAlive() || (accepts(url) && accepts(tlsUrl)));
         if (!process.isAlive()) {
-            throw new Command.FailedException(process + " has ended; it printed\n" + process.output());
+            throw new Command.FailedException(process + " exited during startup; output:\n" + process.output());
         }
     }
 
@@ -112,7 +112,7 @@ public final class ReverseProxy implements AutoCloseable {
         return program;
     }
 
-    private void configure(Path source, String chosen, Path folder) throws IOException {
+    private void configure(Path source, String chosen, Path directory) throws IOException {
         Map<String, Object> actual = Map.of(
                 "10.0.0.1", url.getHost(), "2380", url.getPort(), "2443", tlsUrl.getPort(), "12380", member.getPort());
         List<Path> files;
@@ -121,7 +121,7 @@ public final class ReverseProxy implements AutoCloseable {
         }
         for (Path file : files) {
             Files.writeString(
-                    folder.resolve(file.getFileName().toString().replace(chosen, "chosen")),
+                    directory.resolve(file.getFileName().toString().replace(chosen, "chosen")),
                     EXAMPLES.matcher(Files.readString(file))
                             .replaceAll(example -> String.valueOf(actual.get(example.group()))));
         }

@@ -9,9 +9,9 @@ public final class Seed {
 
     private Seed() {}
 
-    /** Returns the seed from the system property, or {@code usual} if the property is unset. */
-    public static long or(long usual) {
-        return Long.getLong(PROPERTY, usual);
+    /** Returns the seed from the system property, or {@code defaultSeed} if the property is unset. */
+    public static long or(long defaultSeed) {
+        return Long.getLong(PROPERTY, defaultSeed);
     }
 
     /** Returns the JVM option that reproduces a run with the given seed. */

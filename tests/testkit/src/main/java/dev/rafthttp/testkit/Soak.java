@@ -10,7 +10,7 @@ public final class Soak {
     public static Duration of(Duration nominal) {
         int percent = Integer.parseInt(System.getProperty("soak.percent", "100"));
         if (percent < 1) {
-            throw new IllegalArgumentException("soak.percent is " + percent + ", expected at least 1");
+            throw new IllegalArgumentException("soak.percent must be at least 1: " + percent);
         }
         return nominal.multipliedBy(percent).dividedBy(100);
     }

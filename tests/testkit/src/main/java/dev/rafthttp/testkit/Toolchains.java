@@ -40,10 +40,10 @@ public final class Toolchains {
         return command("cargo", crate, arguments).env(CARGO_ENVIRONMENT).env("CARGO_TARGET_DIR", target);
     }
 
-    private static Command command(String program, String folder, Object... arguments) {
+    private static Command command(String program, String directory, Object... arguments) {
         return Command.of(Stream.concat(Stream.of(Command.find(program)), Stream.of(arguments))
                         .toList())
-                .in(Checkout.resolve(folder))
+                .in(Checkout.resolve(directory))
                 .timeout(TIMEOUT);
     }
 }

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A closed-loop write generator with one thread per client. Thread-safe. */
 public final class WriteLoad implements AutoCloseable {
     /** Timeout for each client thread to finish. */
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private static final long RETRY_MILLIS = 200;
     private static final long UNLIMITED = Long.MAX_VALUE;
@@ -136,13 +136,13 @@ public final class WriteLoad implements AutoCloseable {
     private void join() {
         try {
             for (Future<?> client : running) {
-                client.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                client.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException("a client failed after " + acknowledged + " acknowledged writes", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while the clients finish", e);
+            throw new IllegalStateException("interrupted while waiting for the clients to finish", e);
         } finally {
             threads.shutdownNow();
         }

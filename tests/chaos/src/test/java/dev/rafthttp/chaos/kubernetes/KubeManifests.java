@@ -26,12 +26,12 @@ record KubeManifests(String name, List<HasMetadata> resources) {
     static final Path OVERLAYS = Checkout.resolve("deploy/kubernetes/overlays");
 
     /** Renders a kustomization offline and validates the result against the schema. */
-    static KubeManifests of(Path folder) {
-        return new KubeManifests(folder.getFileName().toString(), KubeYaml.resources(render(folder)));
+    static KubeManifests of(Path directory) {
+        return new KubeManifests(directory.getFileName().toString(), KubeYaml.resources(render(directory)));
     }
 
-    static String render(Path folder) {
-        return Command.of("kubectl", "kustomize", folder)
+    static String render(Path directory) {
+        return Command.of("kubectl", "kustomize", directory)
                 .env("KUBECONFIG", "/dev/null")
                 .check();
     }
@@ -43,7 +43,8 @@ record KubeManifests(String name, List<HasMetadata> resources) {
     <T extends HasMetadata> T only(Class<T> type) {
         List<T> all = all(type);
         if (all.size() != 1) {
-            throw new AssertionError(name + " has " + all.size() + " of " + type.getSimpleName() + ": expected one");
+            throw new AssertionError(
+                    name + " must contain exactly one " + type.getSimpleName() + ", found " + all.size());
         }
         return all.get(0);
     }
@@ -56,11 +57,11 @@ record KubeManifests(String name, List<HasMetadata> resources) {
         return statefulSet().getSpec().getTemplate().getSpec();
     }
 
-    Container container(String wanted) {
+    Container container(String containerName) {
         return Stream.concat(pod().getInitContainers().stream(), pod().getContainers().stream())
-                .filter(container -> container.getName().equals(wanted))
+                .filter(container -> container.getName().equals(containerName))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError(name + " has no container " + wanted));
+                .orElseThrow(() -> new AssertionError(name + " has no container " + containerName));
     }
 
     /** Returns the names of the StatefulSet's pods. */
@@ -76,7 +77,7 @@ record KubeManifests(String name, List<HasMetadata> resources) {
         Map<String, String> environment = new LinkedHashMap<>();
         for (EnvVar variable : container(container).getEnv()) {
             if (environment.putIfAbsent(variable.getName(), value(variable, podName)) != null) {
-                throw new AssertionError(container + " has " + variable.getName() + " twice");
+                throw new AssertionError("duplicate variable " + variable.getName() + " in container " + container);
             }
         }
         return environment;
@@ -89,7 +90,7 @@ record KubeManifests(String name, List<HasMetadata> resources) {
         }
         if (source.getFieldRef() != null) {
             if (!source.getFieldRef().getFieldPath().equals("metadata.name")) {
-                throw new AssertionError(variable + ": expected metadata.name, the only field that is known here");
+                throw new AssertionError("unsupported fieldRef in " + variable + ": only metadata.name is supported");
             }
             return podName;
         }
@@ -98,11 +99,11 @@ record KubeManifests(String name, List<HasMetadata> resources) {
                         .getName()
                         .equals(source.getConfigMapKeyRef().getName()))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError(variable + ": there is no such ConfigMap"));
+                .orElseThrow(() -> new AssertionError(variable + ": ConfigMap not found"));
         String value = map.getData().get(source.getConfigMapKeyRef().getKey());
         if (value == null) {
-            throw new AssertionError(
-                    variable + ": the ConfigMap has only " + map.getData().keySet());
+            throw new AssertionError(variable + ": key not found in ConfigMap; available keys: "
+                    + map.getData().keySet());
         }
         return value;
     }

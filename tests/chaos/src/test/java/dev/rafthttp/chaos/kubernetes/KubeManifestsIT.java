@@ -57,7 +57,7 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @CsvSource({"replicas: 3, replica: 3", "replicas: 3, replicas: three"})
-    void shouldRefuseAManifestThatBreaksTheSchema(String valid, String invalid) {
+    void shouldRejectManifestViolatingSchema(String valid, String invalid) {
         String yaml = KubeManifests.render(KubeManifests.BASE).replace(valid, invalid);
 
         assertThatThrownBy(() -> KubeYaml.resources(yaml)).hasMessageContaining("replica");
@@ -89,7 +89,7 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
-    void shouldSetOnlyOptionsThatTheCommandHas(KubeManifests manifests) {
+    void shouldSetOnlySupportedOptions(KubeManifests manifests) {
         Set<String> options = sidecar().options().stream()
                 .map(option ->
                         option.longestName().substring(2).replace('-', '_').toUpperCase(Locale.ROOT))
@@ -110,7 +110,7 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
-    void shouldStopTheNodeBeforeItsSidecar(KubeManifests manifests) {
+    void shouldStopNodeBeforeSidecar(KubeManifests manifests) {
         assertThat(manifests.pod().getContainers())
                 .extracting(Container::getName)
                 .containsExactly("node");
@@ -119,21 +119,21 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
-    void shouldSetOnlyValuesThatTheSidecarTakes(KubeManifests manifests) {
+    void shouldSetValidSidecarOptionValues(KubeManifests manifests) {
         for (String pod : manifests.podNames()) {
             assertThat(errors(manifests.environment("sidecar", pod)))
                     .as(pod)
-                    .allMatch(KubeManifestsIT::isAboutAFileOfTheSecret);
+                    .allMatch(KubeManifestsIT::isMissingTlsFile);
         }
     }
 
     /** Returns whether the error reports a missing TLS file. These files are mounted only in a real pod. */
-    private static boolean isAboutAFileOfTheSecret(String error) {
+    private static boolean isMissingTlsFile(String error) {
         return error.contains("/etc/rafthttp/tls/") && error.contains("is not there");
     }
 
     @Test
-    void shouldSeeAWrongValueWhenThereIsOne() throws IOException {
+    void shouldDetectInvalidOptionValue() throws IOException {
         KubeManifests base = KubeManifests.of(KubeManifests.BASE);
 
         assertThat(errors(base.environment("sidecar", "rafthttp-3"))).anyMatch(line -> line.contains("rafthttp-3"));
@@ -151,7 +151,7 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
-    void shouldLeaveTheSidecarItsGraceWhenAPodEnds(KubeManifests manifests) {
+    void shouldSetTerminationGraceAboveShutdownGrace(KubeManifests manifests) {
         OptionSpec grace = sidecar().findOption("--shutdown-grace");
         assertThat(manifests.environment("sidecar", "rafthttp-0")).doesNotContainKey("RAFTHTTP_SHUTDOWN_GRACE");
 
@@ -161,7 +161,7 @@ class KubeManifestsIT {
 
     @ParameterizedTest
     @MethodSource("all")
-    void shouldKeepVariablesOfServicesOutOfTheEnvironment(KubeManifests manifests) {
+    void shouldDisableServiceLinksAndTokenMount(KubeManifests manifests) {
         // With service links enabled, the rafthttp-kv Service would set RAFTHTTP_KV_PORT.
         assertThat(manifests.pod().getEnableServiceLinks()).isFalse();
         assertThat(manifests.pod().getAutomountServiceAccountToken()).isFalse();

@@ -33,7 +33,7 @@ final class KubeYaml {
             .collect(Collectors.toUnmodifiableMap(HasMetadata::getKind, Function.identity()));
 
     private static final JsonMapper MAPPER = JsonMapper.builder()
-            .annotationIntrospector(new NoSpareFields())
+            .annotationIntrospector(new IgnoreAnySetter())
             .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_IGNORED_PROPERTIES)
             .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
@@ -47,7 +47,7 @@ final class KubeYaml {
     private KubeYaml() {}
 
     /** Disables the models' catch-all setters, so that unknown fields are rejected. */
-    private static final class NoSpareFields extends JacksonAnnotationIntrospector {
+    private static final class IgnoreAnySetter extends JacksonAnnotationIntrospector {
         private static final long serialVersionUID = 1;
 
         @Override
@@ -69,12 +69,12 @@ final class KubeYaml {
         String kind = String.valueOf(document.get("kind"));
         Class<? extends HasMetadata> type = KINDS.get(kind);
         if (type == null) {
-            throw new IllegalArgumentException("kind " + kind + ": expected one of " + KINDS.keySet());
+            throw new IllegalArgumentException("unsupported kind " + kind + "; supported kinds: " + KINDS.keySet());
         }
         String version = HasMetadata.getApiVersion(type);
         if (!version.equals(document.get("apiVersion"))) {
             throw new IllegalArgumentException(
-                    "apiVersion " + document.get("apiVersion") + " of " + kind + ": expected " + version);
+                    "invalid apiVersion " + document.get("apiVersion") + " for " + kind + ": must be " + version);
         }
         return read(document, type);
     }

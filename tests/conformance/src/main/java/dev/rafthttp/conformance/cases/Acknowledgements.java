@@ -16,75 +16,74 @@ final class Acknowledgements {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
 
     /** The sender reports the receiver as unreachable if no acknowledgement arrives within this timeout. */
-    static final Duration DEAD = Duration.ofMillis(1_500);
+    static final Duration SILENCE_TIMEOUT = Duration.ofMillis(1_500);
 
-    private static final int SOME = 100;
+    private static final int MESSAGE_COUNT = 100;
 
     /** Exceeds the number of messages that a receiver buffers while Raft is blocked. */
-    static final int MANY = 20_000;
+    static final int BACKPRESSURE_MESSAGES = 20_000;
 
     private Acknowledgements() {}
 
     static List<Case> all() {
-        String alive =
-                "Acknowledgements come at least every 500 ms. 1.5 s without one mean that the receiver is unreachable.";
+        String alive = "A receiver acknowledges at least every 500 ms and is unreachable after 1.5 s of silence.";
         return List.of(
                 Case.of(
                         "ack.idle",
                         Section.ACKNOWLEDGEMENTS,
                         alive,
-                        "an open stream, and only link heartbeats for 3 s",
-                        "never 1.5 s without an acknowledgement, each of 0 messages",
+                        "only link heartbeats for 3 s",
+                        "acknowledgements with count 0, less than 1.5 s apart",
                         Acknowledgements::idle,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "ack.heartbeat",
                         Section.ACKNOWLEDGEMENTS,
-                        "Each link heartbeat is acknowledged, which measures the way there and back.",
-                        "20 link heartbeats, each after the acknowledgement of the one before",
-                        "20 acknowledgements in less than 5 s, each of 0 messages",
+                        "Each link heartbeat is acknowledged so that the sender can measure the round-trip time.",
+                        "20 link heartbeats, each after the previous acknowledgement",
+                        "20 acknowledgements with count 0 within 5 s",
                         Acknowledgements::heartbeats,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "ack.count",
                         Section.ACKNOWLEDGEMENTS,
-                        "An acknowledgement is the number of messages that have been delivered.",
-                        "100 messages, and link heartbeats between them",
-                        "an acknowledgement of 100",
+                        "An acknowledgement contains the number of delivered messages.",
+                        "100 messages interleaved with link heartbeats",
+                        "an acknowledgement with count 100",
                         Acknowledgements::counts,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
-                        "ack.refused",
+                        "ack.rejected",
                         Section.ACKNOWLEDGEMENTS,
-                        "A message that is not given to Raft is not acknowledged.",
-                        "a message, one to another member, and a third",
-                        "an acknowledgement of 2",
-                        Acknowledgements::refused,
-                        Need.PUSH),
+                        "A rejected message is not acknowledged.",
+                        "three messages, the second addressed to another member",
+                        "an acknowledgement with count 2",
+                        Acknowledgements::rejected,
+                        Precondition.PUSH),
                 Case.of(
                         "ack.end",
                         Section.PUSH_DIALECT,
-                        "A writer ends a stream without a loss by ending its body.",
-                        "100 messages, and the last chunk",
-                        "the response ends with an acknowledgement of 100",
+                        "A writer closes a stream gracefully by completing the request body.",
+                        "100 messages followed by the last chunk",
+                        "a final acknowledgement with count 100",
                         Acknowledgements::ended,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "ack.backpressure",
                         Section.ACKNOWLEDGEMENTS,
                         alive,
-                        "20,000 messages, while Raft takes none for 3 s",
-                        "never 1.5 s without an acknowledgement, and in the end one of 20,000",
+                        "20,000 messages while Raft is blocked for 3 s",
+                        "acknowledgements less than 1.5 s apart, eventually with count 20,000",
                         Acknowledgements::backpressured,
-                        Need.PUSH,
-                        Need.NODE));
+                        Precondition.PUSH,
+                        Precondition.NODE));
     }
 
     private static PushedFeed open(Subject subject) throws IOException {
         return subject.pushedFeed(MESSAGE);
     }
 
-    private static void idle(Subject subject) throws IOException, BrokenRuleException {
+    private static void idle(Subject subject) throws IOException, ProtocolViolationException {
         try (PushedFeed feed = open(subject)) {
             expectAlive(subject, feed, 0);
         }
@@ -92,62 +91,65 @@ final class Acknowledgements {
 
     /** Reads acknowledgements for 3 s while keeping the stream alive. */
     private static void expectAlive(Subject subject, PushedFeed feed, long atMost)
-            throws IOException, BrokenRuleException {
-        long end = System.nanoTime() + 2 * DEAD.toNanos();
+            throws IOException, ProtocolViolationException {
+        long end = System.nanoTime() + 2 * SILENCE_TIMEOUT.toNanos();
         while (System.nanoTime() < end) {
             long count = next(subject, feed);
             if (count > atMost) {
-                throw new BrokenRuleException("an acknowledgement of " + count);
+                throw new ProtocolViolationException("unexpected acknowledgement: " + count);
             }
         }
     }
 
-    private static long next(Subject subject, PushedFeed feed) throws IOException, BrokenRuleException {
+    private static long next(Subject subject, PushedFeed feed) throws IOException, ProtocolViolationException {
         feed.keepAlive();
         try {
-            return feed.acknowledged(subject.limit(DEAD));
-        } catch (SocketTimeoutException silence) {
-            throw new BrokenRuleException("no acknowledgement for 1.5 s");
+            return feed.acknowledged(subject.limit(SILENCE_TIMEOUT));
+        } catch (SocketTimeoutException e) {
+            throw new ProtocolViolationException("no acknowledgement within 1.5 s");
         }
     }
 
-    private static void heartbeats(Subject subject) throws IOException, BrokenRuleException {
+    private static void heartbeats(Subject subject) throws IOException, ProtocolViolationException {
         try (PushedFeed feed = open(subject)) {
             long start = System.nanoTime();
             for (int i = 0; i < 20; i++) {
                 feed.write(MESSAGE.linkHeartbeat());
                 if (next(subject, feed) != 0) {
-                    throw new BrokenRuleException("a link heartbeat counted as a message");
+                    throw new ProtocolViolationException("link heartbeat was counted as a message");
                 }
             }
-            Duration took = Duration.ofNanos(System.nanoTime() - start);
-            if (took.compareTo(subject.limit(Duration.ofSeconds(5))) >= 0) {
-                throw new BrokenRuleException("they took " + took.toMillis() + " ms");
+            Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+            if (elapsed.compareTo(subject.limit(Duration.ofSeconds(5))) >= 0) {
+                throw new ProtocolViolationException(
+                        "20 link heartbeat round trips took " + elapsed.toMillis() + " ms");
             }
         }
     }
 
-    static void expectCount(Subject subject, PushedFeed feed, long count) throws IOException, BrokenRuleException {
+    static void expectCount(Subject subject, PushedFeed feed, long count)
+            throws IOException, ProtocolViolationException {
         long last = next(subject, feed);
         for (long start = System.nanoTime(); last != count; last = next(subject, feed)) {
             if (last > count
-                    || System.nanoTime() - start > 10 * subject.limit(DEAD).toNanos()) {
-                throw new BrokenRuleException("an acknowledgement of " + last);
+                    || System.nanoTime() - start
+                            > 10 * subject.limit(SILENCE_TIMEOUT).toNanos()) {
+                throw new ProtocolViolationException("unexpected acknowledgement: " + last);
             }
         }
     }
 
-    private static void counts(Subject subject) throws IOException, BrokenRuleException {
+    private static void counts(Subject subject) throws IOException, ProtocolViolationException {
         try (PushedFeed feed = open(subject)) {
-            for (int i = 0; i < SOME; i++) {
+            for (int i = 0; i < MESSAGE_COUNT; i++) {
                 feed.write(Checks.marked(subject, MESSAGE, subject.nextMark()));
                 feed.write(MESSAGE.linkHeartbeat());
             }
-            expectCount(subject, feed, SOME);
+            expectCount(subject, feed, MESSAGE_COUNT);
         }
     }
 
-    private static void refused(Subject subject) throws IOException, BrokenRuleException {
+    private static void rejected(Subject subject) throws IOException, ProtocolViolationException {
         try (PushedFeed feed = open(subject)) {
             feed.write(Checks.marked(subject, MESSAGE, subject.nextMark()));
             feed.write(Checks.misaddressed(subject));
@@ -157,40 +159,41 @@ final class Acknowledgements {
         }
     }
 
-    private static void ended(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void ended(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         try (PushedFeed feed = open(subject)) {
             long mark = 0;
-            for (int i = 0; i < SOME; i++) {
+            for (int i = 0; i < MESSAGE_COUNT; i++) {
                 mark = subject.nextMark();
                 feed.write(Checks.marked(subject, MESSAGE, mark));
             }
-            byte[] rest = feed.end(subject.limit(DEAD));
+            byte[] rest = feed.end(subject.limit(SILENCE_TIMEOUT));
             long last = rest.length < Long.BYTES ? 0 : ByteBuffer.wrap(rest).getLong(rest.length - Long.BYTES);
-            if (last != SOME) {
-                throw new BrokenRuleException("the last acknowledgement was of " + last);
+            if (last != MESSAGE_COUNT) {
+                throw new ProtocolViolationException("unexpected final acknowledgement: " + last);
             }
-            subject.takenBefore(mark);
+            subject.awaitDelivery(mark);
         }
     }
 
-    private static void backpressured(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void backpressured(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         NodeRaft raft = (NodeRaft) subject.raft();
         try (PushedFeed feed = open(subject)) {
-            byte[][] frames = new byte[MANY][];
+            byte[][] frames = new byte[BACKPRESSURE_MESSAGES][];
             long last = 0;
-            for (int i = 0; i < MANY; i++) {
+            for (int i = 0; i < BACKPRESSURE_MESSAGES; i++) {
                 last = subject.nextMark();
                 frames[i] = Checks.marked(subject, MESSAGE, last);
             }
             raft.pause();
             try {
                 feed.write(Frames.join(frames));
-                expectAlive(subject, feed, MANY - 1);
+                expectAlive(subject, feed, BACKPRESSURE_MESSAGES - 1);
             } finally {
                 raft.resume();
             }
-            expectCount(subject, feed, MANY);
-            subject.takenBefore(last);
+            expectCount(subject, feed, BACKPRESSURE_MESSAGES);
+            subject.awaitDelivery(last);
         }
     }
 }

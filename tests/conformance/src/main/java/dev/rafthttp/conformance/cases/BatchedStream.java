@@ -24,20 +24,20 @@ final class BatchedStream {
     }
 
     /** Sends the first batch of a new stream. */
-    static BatchedStream open(Subject subject, StreamKind kind) throws IOException, BrokenRuleException {
+    static BatchedStream open(Subject subject, StreamKind kind) throws IOException, ProtocolViolationException {
         BatchedStream stream = new BatchedStream(subject, kind);
-        Response response = stream.ask(stream.first(), Checks.NOTHING);
-        Checks.requireOffered(response, "batches");
+        Response response = stream.exchange(stream.first(), Checks.EMPTY);
+        Checks.assumeSupported(response, "batches");
         expectAck(response, "0 0 0");
         return stream;
     }
 
     /** Asserts that the response is a 204 with the given acknowledgement. */
-    static void expectAck(Response response, String numbers) throws BrokenRuleException {
+    static void expectAck(Response response, String numbers) throws ProtocolViolationException {
         Checks.expect(response, 204, "");
         String ack = response.headers().field("x-rafthttp-ack");
         if (!ack.equals(numbers)) {
-            throw new BrokenRuleException("the acknowledgement `" + ack + "` instead of `" + numbers + "`");
+            throw new ProtocolViolationException("acknowledgement was `" + ack + "` instead of `" + numbers + "`");
         }
     }
 
@@ -61,13 +61,13 @@ final class BatchedStream {
     }
 
     /** Sends a possibly invalid batch without advancing the offset. */
-    Response ask(Request request, byte[] body) throws IOException {
-        return subject.ask(request.with(Request.LENGTH, Integer.toString(body.length)), body);
+    Response exchange(Request request, byte[] body) throws IOException {
+        return subject.exchange(request.with(Request.LENGTH, Integer.toString(body.length)), body);
     }
 
     /** Sends the next batch and asserts that the status is 202 or 204. */
-    Response offer(byte[] body) throws IOException, BrokenRuleException {
-        Response response = ask(next(), body);
+    Response offer(byte[] body) throws IOException, ProtocolViolationException {
+        Response response = exchange(next(), body);
         if (response.status() != 202) {
             Checks.expect(response, 204, "");
         }
@@ -76,18 +76,19 @@ final class BatchedStream {
     }
 
     /** Sends the next batch, then polls with empty batches until Raft has accepted all messages. */
-    Response send(byte[] body) throws IOException, BrokenRuleException {
-        long end = System.nanoTime() + 10 * subject.limit(Acknowledgements.DEAD).toNanos();
+    Response send(byte[] body) throws IOException, ProtocolViolationException {
+        long end = System.nanoTime()
+                + 10 * subject.limit(Acknowledgements.SILENCE_TIMEOUT).toNanos();
         Response response = offer(body);
         while (response.status() == 202 && System.nanoTime() < end) {
-            response = offer(Checks.NOTHING);
+            response = offer(Checks.EMPTY);
         }
         Checks.expect(response, 204, "");
         return response;
     }
 
     /** Resends from an earlier offset. The body must extend at least to the current end of the stream. */
-    Response resend(long from, byte[] body) throws IOException, BrokenRuleException {
+    Response resend(long from, byte[] body) throws IOException, ProtocolViolationException {
         offset = from;
         return send(body);
     }

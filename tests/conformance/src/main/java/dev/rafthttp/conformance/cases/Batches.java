@@ -1,10 +1,10 @@
 package dev.rafthttp.conformance.cases;
 
 import dev.rafthttp.conformance.cases.Case.Script;
+import dev.rafthttp.conformance.member.Delivery;
 import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.NodeRaft;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.HttpConnection;
 import dev.rafthttp.conformance.wire.RaftMessage;
@@ -27,74 +27,74 @@ final class Batches {
 
     /** The body of a test case that needs an open stream. */
     private interface Step {
-        void run(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException, InterruptedException;
+        void run(Subject subject, BatchedStream stream)
+                throws IOException, ProtocolViolationException, InterruptedException;
     }
 
     static List<Case> all() {
-        String joined = "The bodies of the batches, joined, are the bytes of the stream.";
-        String limit = "A batch has 524,288 bytes at most.";
-        String newest = "A newer stream of the same kind replaces the older one, of batches or not.";
-        String corrupt = "A corrupt frame ends the stream.";
+        String joined = "A stream is the concatenation of its batch bodies.";
+        String limit = "A batch is at most 524,288 bytes.";
+        String newest = "A new stream replaces an existing stream of the same kind, batched or not.";
+        String corrupt = "A corrupt frame closes the stream.";
         return List.of(
                 of(
                         "batch.counts",
-                        "A response counts the delivered and refused messages, and the link heartbeats.",
-                        "`first`; a message, two to another member and three link heartbeats; `last`",
-                        "204 with `X-Rafthttp-Ack: 1 2 3`, and Raft gets the message",
+                        "A response counts delivered messages, rejected messages and link heartbeats.",
+                        "`first`; one valid message, two misaddressed messages and three link heartbeats; `last`",
+                        "204 with `X-Rafthttp-Ack: 1 2 3`; the message is delivered",
                         Batches::counts),
                 of(
                         "batch.cut-frame",
                         joined,
-                        "a message, cut into three batches",
-                        "Raft gets it with the third",
+                        "a message split across three batches",
+                        "the message is delivered after the third batch",
                         Batches::cut),
                 Case.of(
                         "batch.state",
                         Section.BATCHES,
                         joined,
-                        "a MsgApp frame, and an AppEntries frame in the next batch",
-                        "Raft gets the second with the term and the index after the first",
+                        "a MsgApp frame, then an AppEntries frame in the next batch",
+                        "the second message continues from the term and index of the first",
                         Batches::continued,
-                        Need.PUSH,
-                        Need.MESSAGES),
+                        Precondition.PUSH,
+                        Precondition.MESSAGES),
                 of(
                         "batch.repeated",
-                        "A repeated batch delivers nothing twice.",
-                        "`first`, a message and `last`, each twice, and a batch that overlaps the one before",
-                        "204 each time, and Raft gets each message once",
+                        "A retransmitted batch is not delivered twice.",
+                        "`first`, a message and `last`, each sent twice, plus an overlapping batch",
+                        "204 for every batch; each message is delivered once",
                         Batches::repeated),
                 of(
                         "batch.incomplete",
-                        "A batch is taken only when its body is complete.",
-                        "a batch without its last byte, the end of the connection, and other bytes at the same offset",
-                        "Raft gets only the message of the complete batch",
+                        "A batch is accepted only if its body is complete.",
+                        "a truncated batch, a disconnect, then a different batch at the same offset",
+                        "only the message in the complete batch is delivered",
                         Batches::incomplete),
                 of(
                         "batch.gap",
-                        "A batch continues where the stream stands.",
+                        "A batch must start at the current stream offset.",
                         "a batch and a `last` at offset 1 of an empty stream",
-                        "409 `offset mismatch`, and the stream goes on",
+                        "409 `offset mismatch`; the stream remains usable",
                         Batches::gap),
                 of(
                         "batch.largest",
                         limit,
                         "a batch of 524,288 bytes",
-                        "204, and Raft gets its message",
+                        "204; the message is delivered",
                         Batches::largest),
                 of(
                         "batch.too-long",
                         limit,
                         "`Content-Length: 524289`",
-                        "413 at once",
+                        "413 before the body is sent",
                         (subject, stream) -> Checks.expect(
-                                subject.ask(
-                                        stream.next().with(Request.LENGTH, Integer.toString(LIMIT + 1)),
-                                        Checks.NOTHING),
+                                subject.exchange(
+                                        stream.next().with(Request.LENGTH, Integer.toString(LIMIT + 1)), Checks.EMPTY),
                                 413,
                                 "raft message too large")),
-                refused(
+                rejected(
                         "batch.unknown-stream",
-                        "a name that no `first` has opened",
+                        "an unknown stream name",
                         request -> request.with(BatchedStream.NAME, "other"),
                         409,
                         NO_STREAM),
@@ -109,75 +109,76 @@ final class Batches {
                         "batch.first-with-body",
                         "the position `first`",
                         request -> request.with(BatchedStream.POSITION, "first")),
-                refused(
+                rejected(
                         "batch.other-cluster",
-                        "another `X-Etcd-Cluster-ID`",
+                        "a different `X-Etcd-Cluster-ID`",
                         request -> request.with(Request.CLUSTER, "1"),
                         412,
                         "cluster ID mismatch"),
                 of(
                         "batch.replaced",
                         newest,
-                        "a second `first`, and a batch of the older stream",
-                        "409 `no such stream`, and the newer stream works",
+                        "a second `first`, then a batch for the old stream",
+                        "409 `no such stream`; the new stream works",
                         Batches::replaced),
                 of(
                         "batch.changed",
                         newest,
-                        "batches, a plain stream, and batches again",
-                        "each closes the one before, and works",
+                        "a batched stream, a plain stream, then another batched stream",
+                        "each stream replaces the previous one and works",
                         Batches::changed),
                 of(
                         "batch.corrupt",
                         corrupt,
-                        "a frame that is no protobuf",
+                        "a frame with invalid protobuf",
                         "409 `no such stream`, also for the next batch",
                         Batches::corrupt),
                 of(
                         "batch.last-within-frame",
                         corrupt,
-                        "three bytes of a frame, and `last`",
+                        "the first three bytes of a frame, then `last`",
                         "409 `no such stream`",
-                        Batches::endsEarly),
+                        Batches::lastWithinFrame),
                 Case.of(
                         "batch.unknown-extension",
                         Section.NEGOTIATION,
-                        "The first batch negotiates, and unknown extensions are ignored.",
+                        "The first batch negotiates extensions, and unknown ones are ignored.",
                         "a `first` that offers `no-such`",
-                        "204 without an extension, and the stream works",
+                        "204 with no extensions; the stream works",
                         Batches::negotiated,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "batch.backpressure",
                         Section.BATCHES,
-                        "Under backpressure the reader responds all the same, and takes no new bytes.",
-                        "up to 20,000 messages, while Raft takes none",
-                        "202 within 1.5 s, 409 `offset mismatch` for new bytes, and in the end 204 with all messages",
+                        "Under backpressure, the reader still responds but accepts no new bytes.",
+                        "up to 20,000 messages while Raft is blocked",
+                        "202 within 1.5 s, 409 `offset mismatch` for new bytes, and eventually 204 for all messages",
                         opened(Batches::backpressured),
-                        Need.PUSH,
-                        Need.NODE));
+                        Precondition.PUSH,
+                        Precondition.NODE));
     }
 
     private static Case of(String id, String rule, String sent, String expected, Step step) {
-        return Case.of(id, Section.BATCHES, rule, sent, expected, opened(step), Need.PUSH);
+        return Case.of(id, Section.BATCHES, rule, sent, expected, opened(step), Precondition.PUSH);
     }
 
     private static Script opened(Step step) {
         return subject -> step.run(subject, BatchedStream.open(subject, MESSAGE));
     }
 
-    private static Case invalid(String id, String fault, UnaryOperator<Request> spoilt) {
-        return refused(id, fault, spoilt, 400, "invalid batch");
+    private static Case invalid(String id, String fault, UnaryOperator<Request> mutation) {
+        return rejected(id, fault, mutation, 400, "invalid batch");
     }
 
-    private static Case refused(String id, String fault, UnaryOperator<Request> spoilt, int status, String words) {
+    private static Case rejected(
+            String id, String fault, UnaryOperator<Request> mutation, int status, String bodyPrefix) {
         return of(
                 id,
-                "The headers of every batch are checked.",
+                "The headers of every batch are validated.",
                 "a batch with a message and " + fault,
-                status + " `" + words + "`, and the stream goes on",
+                status + " `" + bodyPrefix + "`; the stream remains usable",
                 (subject, stream) -> {
-                    Checks.expect(stream.ask(spoilt.apply(stream.next()), message(subject)), status, words);
+                    Checks.expect(stream.exchange(mutation.apply(stream.next()), message(subject)), status, bodyPrefix);
                     expectFirstMessage(subject, stream);
                 });
     }
@@ -188,22 +189,22 @@ final class Batches {
 
     /** Sends a message and asserts that it is the first one delivered on the stream. */
     private static void expectFirstMessage(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         long mark = subject.nextMark();
         BatchedStream.expectAck(stream.send(Checks.marked(subject, MESSAGE, mark)), "1 0 0");
         expectNext(subject, mark);
     }
 
     private static void expectNext(Subject subject, long mark)
-            throws IOException, BrokenRuleException, InterruptedException {
-        List<Taken> before = subject.takenBefore(mark);
+            throws IOException, ProtocolViolationException, InterruptedException {
+        List<Delivery> before = subject.awaitDelivery(mark);
         if (!before.isEmpty()) {
-            throw new BrokenRuleException("Raft also got " + before);
+            throw new ProtocolViolationException("unexpected messages delivered: " + before);
         }
     }
 
     private static void counts(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         long mark = subject.nextMark();
         byte[] wrong = Checks.misaddressed(subject);
         byte[] heartbeat = MESSAGE.linkHeartbeat();
@@ -212,11 +213,11 @@ final class Batches {
                         heartbeat, wrong, Checks.marked(subject, MESSAGE, mark), heartbeat, wrong, heartbeat)),
                 "1 2 3");
         expectNext(subject, mark);
-        BatchedStream.expectAck(stream.ask(stream.last(), Checks.NOTHING), "1 2 3");
+        BatchedStream.expectAck(stream.exchange(stream.last(), Checks.EMPTY), "1 2 3");
     }
 
     private static void cut(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         long mark = subject.nextMark();
         byte[] frame = Checks.marked(subject, MESSAGE, mark);
         BatchedStream.expectAck(stream.send(Arrays.copyOf(frame, 3)), "0 0 0");
@@ -225,33 +226,34 @@ final class Batches {
         expectNext(subject, mark);
     }
 
-    private static void continued(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void continued(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         BatchedStream stream = BatchedStream.open(subject, StreamKind.MSGAPP);
         RaftMessage whole = MsgAppFrames.expected(subject, 7, 10, 9).entry(MsgAppFrames.entry(11));
         stream.send(Frames.msgApp(whole.bytes()));
         stream.send(Frames.appEntries(List.of(MsgAppFrames.entry(12)), 11));
-        MsgAppFrames.expectTaken(subject, whole);
-        MsgAppFrames.expectTaken(
+        MsgAppFrames.expectDelivered(subject, whole);
+        MsgAppFrames.expectDelivered(
                 subject, MsgAppFrames.expected(subject, 7, 11, 11).entry(MsgAppFrames.entry(12)));
     }
 
     private static void repeated(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         long first = subject.nextMark();
         long second = subject.nextMark();
         byte[] frame = Checks.marked(subject, MESSAGE, first);
-        BatchedStream.expectAck(stream.ask(stream.first(), Checks.NOTHING), "0 0 0");
+        BatchedStream.expectAck(stream.exchange(stream.first(), Checks.EMPTY), "0 0 0");
         BatchedStream.expectAck(stream.send(frame), "1 0 0");
         BatchedStream.expectAck(stream.resend(0, frame), "1 0 0");
         BatchedStream.expectAck(stream.resend(0, Frames.join(frame, Checks.marked(subject, MESSAGE, second))), "2 0 0");
-        BatchedStream.expectAck(stream.ask(stream.last(), Checks.NOTHING), "2 0 0");
-        BatchedStream.expectAck(stream.ask(stream.last(), Checks.NOTHING), "2 0 0");
+        BatchedStream.expectAck(stream.exchange(stream.last(), Checks.EMPTY), "2 0 0");
+        BatchedStream.expectAck(stream.exchange(stream.last(), Checks.EMPTY), "2 0 0");
         expectNext(subject, first);
         expectNext(subject, second);
     }
 
     private static void incomplete(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         byte[] frame = message(subject);
         try (HttpConnection connection = subject.connection()) {
             connection.send(stream.next().with(Request.LENGTH, Integer.toString(frame.length + 1)));
@@ -261,15 +263,17 @@ final class Batches {
     }
 
     private static void gap(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
-        Checks.expect(stream.ask(stream.at(1), message(subject)), 409, "offset mismatch");
+            throws IOException, ProtocolViolationException, InterruptedException {
+        Checks.expect(stream.exchange(stream.at(1), message(subject)), 409, "offset mismatch");
         Checks.expect(
-                stream.ask(stream.at(1).with(BatchedStream.POSITION, "last"), Checks.NOTHING), 409, "offset mismatch");
+                stream.exchange(stream.at(1).with(BatchedStream.POSITION, "last"), Checks.EMPTY),
+                409,
+                "offset mismatch");
         expectFirstMessage(subject, stream);
     }
 
     private static void largest(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         long mark = subject.nextMark();
         // Pad the batch with the start of a frame that is never completed.
         byte[] frames = Frames.join(
@@ -282,53 +286,57 @@ final class Batches {
     }
 
     private static void replaced(Subject subject, BatchedStream older)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         BatchedStream newer = BatchedStream.open(subject, MESSAGE);
-        Checks.expect(older.ask(older.next(), message(subject)), 409, NO_STREAM);
+        Checks.expect(older.exchange(older.next(), message(subject)), 409, NO_STREAM);
         expectFirstMessage(subject, newer);
     }
 
     private static void changed(Subject subject, BatchedStream older)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         try (Feed plain = subject.feed(MESSAGE)) {
             Checks.expectNothingBefore(subject, plain, MESSAGE);
-            Checks.expect(older.ask(older.next(), message(subject)), 409, NO_STREAM);
+            Checks.expect(older.exchange(older.next(), message(subject)), 409, NO_STREAM);
             expectFirstMessage(subject, BatchedStream.open(subject, MESSAGE));
-            if (!plain.endsWithin(subject.limit(Acknowledgements.DEAD))) {
-                throw new BrokenRuleException("the plain stream stayed open");
+            if (!plain.endsWithin(subject.limit(Acknowledgements.SILENCE_TIMEOUT))) {
+                throw new ProtocolViolationException("replaced plain stream was not closed");
             }
         }
     }
 
-    private static void corrupt(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException {
+    private static void corrupt(Subject subject, BatchedStream stream) throws IOException, ProtocolViolationException {
         byte[] frame = Frames.message(new byte[] {-1, -1, -1});
-        Checks.expect(stream.ask(stream.next(), frame), 409, NO_STREAM);
-        Checks.expect(stream.ask(stream.at(frame.length), message(subject)), 409, NO_STREAM);
+        Checks.expect(stream.exchange(stream.next(), frame), 409, NO_STREAM);
+        Checks.expect(stream.exchange(stream.at(frame.length), message(subject)), 409, NO_STREAM);
     }
 
-    private static void endsEarly(Subject subject, BatchedStream stream) throws IOException, BrokenRuleException {
+    private static void lastWithinFrame(Subject subject, BatchedStream stream)
+            throws IOException, ProtocolViolationException {
         stream.send(Arrays.copyOf(message(subject), 3));
-        Checks.expect(stream.ask(stream.last(), Checks.NOTHING), 409, NO_STREAM);
+        Checks.expect(stream.exchange(stream.last(), Checks.EMPTY), 409, NO_STREAM);
     }
 
-    private static void negotiated(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void negotiated(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         BatchedStream stream = new BatchedStream(subject, MESSAGE);
-        Response response = stream.ask(stream.first().with(Request.EXTENSIONS, "no-such"), Checks.NOTHING);
-        Checks.requireOffered(response, "batches");
+        Response response = stream.exchange(stream.first().with(Request.EXTENSIONS, "no-such"), Checks.EMPTY);
+        Checks.assumeSupported(response, "batches");
         BatchedStream.expectAck(response, "0 0 0");
         Extensions.expectInUse(response.headers(), Set.of());
         expectFirstMessage(subject, stream);
     }
 
     private static void backpressured(Subject subject, BatchedStream stream)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         NodeRaft raft = (NodeRaft) subject.raft();
         byte[][] frames = new byte[1_000][];
         long last = 0;
         int sent = 0;
         raft.pause();
         try {
-            for (int status = 204; status == 204 && sent < Acknowledgements.MANY; sent += frames.length) {
+            for (int status = 204;
+                    status == 204 && sent < Acknowledgements.BACKPRESSURE_MESSAGES;
+                    sent += frames.length) {
                 for (int i = 0; i < frames.length; i++) {
                     last = subject.nextMark();
                     frames[i] = Checks.marked(subject, MESSAGE, last);
@@ -336,15 +344,16 @@ final class Batches {
                 status = stream.offer(Frames.join(frames)).status();
             }
             long start = System.nanoTime();
-            Checks.expect(stream.offer(Checks.NOTHING), 202, "");
-            if (System.nanoTime() - start > subject.limit(Acknowledgements.DEAD).toNanos()) {
-                throw new BrokenRuleException("no response for 1.5 s");
+            Checks.expect(stream.offer(Checks.EMPTY), 202, "");
+            if (System.nanoTime() - start
+                    > subject.limit(Acknowledgements.SILENCE_TIMEOUT).toNanos()) {
+                throw new ProtocolViolationException("no response within 1.5 s");
             }
-            Checks.expect(stream.ask(stream.next(), MESSAGE.linkHeartbeat()), 409, "offset mismatch");
+            Checks.expect(stream.exchange(stream.next(), MESSAGE.linkHeartbeat()), 409, "offset mismatch");
         } finally {
             raft.resume();
         }
-        BatchedStream.expectAck(stream.send(Checks.NOTHING), sent + " 0 0");
-        subject.takenBefore(last);
+        BatchedStream.expectAck(stream.send(Checks.EMPTY), sent + " 0 0");
+        subject.awaitDelivery(last);
     }
 }

@@ -1,8 +1,8 @@
 package dev.rafthttp.conformance.cases;
 
+import dev.rafthttp.conformance.member.Delivery;
 import dev.rafthttp.conformance.member.PushedFeed;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.Blocks;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.Request;
@@ -28,15 +28,15 @@ final class BlockStreams {
     private BlockStreams() {}
 
     static List<Case> all() {
-        String damaged = "Nothing of a damaged block is delivered.";
-        String wrong = "A block that breaks a rule ends its stream.";
+        String damaged = "No part of a corrupt block is delivered.";
+        String wrong = "An invalid block closes the stream.";
         return List.of(
-                passes("crc32c", CRC32C, "a block for each message", Blocks::plain),
-                passes("crc32c-optional", Set.of("crc32c-optional"), "a block for each message", Blocks::plain),
+                passes("crc32c", CRC32C, "one block per message", Blocks::plain),
+                passes("crc32c-optional", Set.of("crc32c-optional"), "one block per message", Blocks::plain),
                 passes(
                         "cut",
                         CRC32C,
-                        "frames that are cut into two blocks each",
+                        "frames split across two blocks each",
                         (blocks, frame) -> Frames.join(
                                 blocks.plain(Arrays.copyOf(frame, 5)),
                                 blocks.plain(Arrays.copyOfRange(frame, 5, frame.length)))),
@@ -53,48 +53,49 @@ final class BlockStreams {
                                 blocks.compressed(Blocks.SMALL, MESSAGE.linkHeartbeat()),
                                 blocks.plain(MESSAGE.linkHeartbeat()),
                                 blocks.compressed(Blocks.LARGE, frame))),
-                ends(
+                closesStream(
                         "damaged",
                         damaged,
                         CRC32C,
                         "a block with a flipped bit in its message",
                         (blocks, frame) -> flip(blocks.plain(frame), 2 + frame.length)),
-                ends(
+                closesStream(
                         "damaged-length",
                         damaged,
                         CRC32C,
                         "a block with a flipped bit in its length",
                         (blocks, frame) -> flip(blocks.plain(frame), 0)),
-                ends(
+                closesStream(
                         "missing",
-                        "The checksum covers all blocks so far.",
+                        "The checksum is cumulative over all blocks.",
                         CRC32C,
-                        "a block whose predecessor is missing",
+                        "a block whose preceding block was dropped",
                         (blocks, frame) -> {
                             blocks.plain(MESSAGE.linkHeartbeat());
                             return blocks.plain(frame);
                         }),
-                ends("unknown-kind", wrong, CRC32C, "a block of kind 3", (blocks, frame) -> blocks.block(3, frame)),
-                ends("empty", wrong, CRC32C, "a block of 0 bytes", (blocks, frame) -> blocks.plain(Checks.NOTHING)),
-                ends(
+                closesStream(
+                        "unknown-kind", wrong, CRC32C, "a block of kind 3", (blocks, frame) -> blocks.block(3, frame)),
+                closesStream("empty", wrong, CRC32C, "an empty block", (blocks, frame) -> blocks.plain(Checks.EMPTY)),
+                closesStream(
                         "too-long",
                         wrong,
                         CRC32C,
                         "the header of a plain block of 131,073 bytes",
                         (blocks, frame) -> Blocks.header(Blocks.PLAIN, Blocks.MAX_BYTES + 1)),
-                ends(
+                closesStream(
                         "not-negotiated",
                         wrong,
                         CRC32C,
                         "a compressed block without `zstd`",
                         (blocks, frame) -> blocks.compressed(Blocks.SMALL, frame)),
-                ends(
-                        "no-zstd",
+                closesStream(
+                        "invalid-zstd",
                         wrong,
                         ZSTD,
-                        "a compressed block that is no zstd",
+                        "a compressed block with invalid zstd data",
                         (blocks, frame) -> blocks.block(Blocks.SMALL, frame)),
-                ends(
+                closesStream(
                         "bomb",
                         wrong,
                         ZSTD,
@@ -106,11 +107,11 @@ final class BlockStreams {
                 Case.of(
                         "block.batches",
                         Section.NEGOTIATION,
-                        "The first batch negotiates for the whole stream.",
-                        "a block with a checksum, cut into two batches",
-                        "`crc32c` in the first response, and Raft gets the message",
+                        "The first batch negotiates extensions for the entire stream.",
+                        "a checksummed block split across two batches",
+                        "`crc32c` in the first response; the message is delivered",
                         BlockStreams::batched,
-                        Need.PUSH));
+                        Precondition.PUSH));
     }
 
     private static byte[] flip(byte[] bytes, int index) {
@@ -126,9 +127,9 @@ final class BlockStreams {
         return Case.of(
                 "block." + id,
                 Section.NEGOTIATION,
-                "The contents of the blocks, joined, are the frames.",
+                "The frame stream is the concatenation of the block contents.",
                 sent,
-                "Raft gets three messages, in order",
+                "three messages are delivered in order",
                 subject -> {
                     try (PushedFeed feed = Extensions.open(subject, MESSAGE, tokens);
                             Blocks blocks = blocks(tokens)) {
@@ -140,35 +141,35 @@ final class BlockStreams {
                         Acknowledgements.expectCount(subject, feed, 3);
                     }
                 },
-                Need.PUSH);
+                Precondition.PUSH);
     }
 
-    private static Case ends(String id, String rule, Set<String> tokens, String sent, Wrapping wrapping) {
+    private static Case closesStream(String id, String rule, Set<String> tokens, String sent, Wrapping wrapping) {
         return Case.of(
                 "block." + id,
                 Section.NEGOTIATION,
                 rule,
                 sent,
-                "the stream is closed, and Raft gets nothing",
+                "the stream is closed and nothing is delivered",
                 subject -> {
                     try (PushedFeed feed = Extensions.open(subject, MESSAGE, tokens);
                             Blocks blocks = blocks(tokens)) {
-                        Checks.expectEnd(
+                        Checks.expectClosed(
                                 subject,
                                 feed,
                                 wrapping.apply(blocks, Checks.marked(subject, MESSAGE, subject.nextMark())));
                     }
                     Checks.expectNewStream(subject, MESSAGE);
                 },
-                Need.PUSH);
+                Precondition.PUSH);
     }
 
-    private static void batched(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void batched(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         BatchedStream stream = new BatchedStream(subject, MESSAGE);
-        Response first = stream.ask(stream.first().with(Request.EXTENSIONS, "crc32c"), Checks.NOTHING);
-        Checks.requireOffered(first, "batches");
+        Response first = stream.exchange(stream.first().with(Request.EXTENSIONS, "crc32c"), Checks.EMPTY);
+        Checks.assumeSupported(first, "batches");
         if (Extensions.inUse(first.headers()).isEmpty()) {
-            throw new NotOfferedException("crc32c");
+            throw new UnsupportedFeatureException("crc32c");
         }
         Extensions.expectInUse(first.headers(), CRC32C);
         long mark = subject.nextMark();
@@ -181,10 +182,10 @@ final class BlockStreams {
     }
 
     private static void expectNext(Subject subject, long mark)
-            throws IOException, BrokenRuleException, InterruptedException {
-        List<Taken> before = subject.takenBefore(mark);
+            throws IOException, ProtocolViolationException, InterruptedException {
+        List<Delivery> before = subject.awaitDelivery(mark);
         if (!before.isEmpty()) {
-            throw new BrokenRuleException("Raft also got " + before);
+            throw new ProtocolViolationException("unexpected messages delivered: " + before);
         }
     }
 }

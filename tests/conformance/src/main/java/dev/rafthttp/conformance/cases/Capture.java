@@ -36,12 +36,12 @@ final class Capture {
 
         private final String label;
         private final String release;
-        private final String folder;
+        private final String directory;
 
-        Version(String label, String release, String folder) {
+        Version(String label, String release, String directory) {
             this.label = label;
             this.release = release;
-            this.folder = folder;
+            this.directory = directory;
         }
 
         String label() {
@@ -54,7 +54,7 @@ final class Capture {
     }
 
     static Capture load(Version version, String name) throws IOException {
-        String path = "/" + version.folder + "/" + name;
+        String path = "/" + version.directory + "/" + name;
         String text = new String(resource(path + ".json"), StandardCharsets.UTF_8);
         return new Capture(resource(path + ".bin"), JsonParser.parseString(text).getAsJsonObject());
     }
@@ -62,7 +62,7 @@ final class Capture {
     private static byte[] resource(String path) throws IOException {
         try (InputStream in = Capture.class.getResourceAsStream(path)) {
             if (in == null) {
-                throw new IOException("the capture " + path + " is missing");
+                throw new IOException("capture not found: " + path);
             }
             return in.readAllBytes();
         }

@@ -1,8 +1,8 @@
 package dev.rafthttp.conformance.cases;
 
+import dev.rafthttp.conformance.member.Delivery;
 import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.StreamKind;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,44 +28,46 @@ final class Captures {
                 all.add(Case.of(
                         "capture." + version.label() + "-" + name,
                         name.startsWith("msgappv2") ? Section.MSGAPP_FRAMES : Section.MESSAGE_FRAMES,
-                        "What etcd writes is delivered with exactly its values.",
-                        "`" + name + "`, as etcd " + version.release() + " wrote it",
-                        "Raft gets what etcd was given, without the types that Raft only sends to itself",
+                        "Messages encoded by etcd are delivered unchanged.",
+                        "`" + name + "`, captured from etcd " + version.release(),
+                        "all captured messages are delivered, except for local message types",
                         subject -> replayed(subject, Capture.load(version, name)),
-                        Need.MESSAGES,
-                        Need.CAPTURED_IDS));
+                        Precondition.MESSAGES,
+                        Precondition.CAPTURED_IDS));
             }
         }
         return all;
     }
 
     private static void replayed(Subject subject, Capture capture)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         StreamKind kind = capture.kind();
         List<String> expected = capture.values();
         try (Feed feed = subject.feed(kind)) {
             feed.write(capture.bytes());
             long mark = subject.nextMark();
             feed.write(Checks.marked(subject, kind, mark));
-            List<Taken> taken = subject.takenBefore(mark, feed);
+            List<Delivery> delivered = subject.awaitDelivery(mark, feed);
             // Proposals may be delivered late.
-            while (taken.size() < expected.size()) {
-                taken.add(subject.nextTaken());
+            while (delivered.size() < expected.size()) {
+                delivered.add(subject.nextDelivery());
             }
-            expectEqual(expected, taken.stream().map(Taken::value).toList());
+            expectEqual(expected, delivered.stream().map(Delivery::value).toList());
         }
     }
 
     /** Compares the messages in order, but allows other messages to overtake proposals. */
-    private static void expectEqual(List<String> expected, List<String> taken) throws BrokenRuleException {
+    private static void expectEqual(List<String> expected, List<String> delivered) throws ProtocolViolationException {
         for (boolean isProposal : new boolean[] {false, true}) {
-            List<String> wanted = only(expected, isProposal);
-            List<String> got = only(taken, isProposal);
-            if (!wanted.equals(got)) {
-                List<String> missing = new ArrayList<>(wanted);
-                got.forEach(missing::remove);
-                throw new BrokenRuleException(
-                        missing.isEmpty() ? "Raft got them in another order" : "Raft did not get " + missing.get(0));
+            List<String> expectedValues = only(expected, isProposal);
+            List<String> actualValues = only(delivered, isProposal);
+            if (!expectedValues.equals(actualValues)) {
+                List<String> missing = new ArrayList<>(expectedValues);
+                actualValues.forEach(missing::remove);
+                throw new ProtocolViolationException(
+                        missing.isEmpty()
+                                ? "messages were delivered out of order"
+                                : "message not delivered: " + missing.get(0));
             }
         }
     }

@@ -15,10 +15,16 @@ import java.util.Optional;
  * @param sent a description of the input
  * @param expected a description of the required behavior
  * @param script the test body
- * @param needs the preconditions; the case is skipped unless all are met
+ * @param preconditions the preconditions; the case is skipped unless all are met
  */
 public record Case(
-        String id, Section section, String rule, String sent, String expected, Script script, List<Need> needs) {
+        String id,
+        Section section,
+        String rule,
+        String sent,
+        String expected,
+        Script script,
+        List<Precondition> preconditions) {
     /** The body of a test case. */
     @FunctionalInterface
     public interface Script {
@@ -29,19 +35,25 @@ public record Case(
          * @throws NotOfferedException if the case tests an optional feature that the implementation lacks
          * @throws IOException if the implementation closes a connection unexpectedly or does not respond
          */
-        void run(Subject subject) throws BrokenRuleException, IOException, InterruptedException;
+        void run(Subject subject) throws ProtocolViolationException, IOException, InterruptedException;
     }
 
     static Case of(
-            String id, Section section, String rule, String sent, String expected, Script script, Need... needs) {
-        return new Case(id, section, rule, sent, expected, script, Arrays.asList(needs));
+            String id,
+            Section section,
+            String rule,
+            String sent,
+            String expected,
+            Script script,
+            Precondition... preconditions) {
+        return new Case(id, section, rule, sent, expected, script, Arrays.asList(preconditions));
     }
 
     /** Returns the reason to skip this case, or empty if the implementation meets all preconditions. */
-    public Optional<String> hindrance(Subject subject) {
-        return needs.stream()
-                .filter(need -> !need.isMet(subject))
-                .map(Need::otherwise)
+    public Optional<String> skipReason(Subject subject) {
+        return preconditions.stream()
+                .filter(precondition -> !precondition.isMet(subject))
+                .map(Precondition::reason)
                 .findFirst();
     }
 }

@@ -9,7 +9,7 @@ public final class Cases {
 
     public static List<Case> all() {
         return Stream.of(
-                        OwnResponses.all(),
+                        Probes.all(),
                         RequestHeaders.all(),
                         Streams.all(),
                         MsgAppFrames.all(),

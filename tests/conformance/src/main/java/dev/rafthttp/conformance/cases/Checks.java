@@ -1,9 +1,9 @@
 package dev.rafthttp.conformance.cases;
 
 import dev.rafthttp.conformance.cases.Case.Script;
+import dev.rafthttp.conformance.member.Delivery;
 import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
@@ -17,10 +17,10 @@ import java.util.function.Function;
 
 /** Scripts and assertions shared by the test cases. */
 final class Checks {
-    static final byte[] NOTHING = new byte[0];
+    static final byte[] EMPTY = new byte[0];
 
     /** Time allowed for the implementation to close a corrupt stream. */
-    private static final Duration PROMPTLY = Duration.ofSeconds(3);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
     /** Builds the bytes to send from the subject's member IDs. */
     @FunctionalInterface
@@ -29,20 +29,20 @@ final class Checks {
     private Checks() {}
 
     /** Returns a script that sends a request and verifies the response status and body prefix. */
-    static Script responds(Function<Subject, Request> request, Bytes body, int status, String words) {
+    static Script responds(Function<Subject, Request> request, Bytes body, int status, String bodyPrefix) {
         return subject -> {
             byte[] bytes = body.apply(subject);
             Request headers = request.apply(subject);
             if (bytes.length > 0) {
                 headers.with(Request.LENGTH, Integer.toString(bytes.length));
             }
-            expect(subject.ask(headers, bytes), status, words);
+            expect(subject.exchange(headers, bytes), status, bodyPrefix);
         };
     }
 
-    static void expect(Response response, int status, String words) throws BrokenRuleException {
-        if (response.status() != status || !response.text().startsWith(words)) {
-            throw new BrokenRuleException(response.toString());
+    static void expect(Response response, int status, String bodyPrefix) throws ProtocolViolationException {
+        if (response.status() != status || !response.text().startsWith(bodyPrefix)) {
+            throw new ProtocolViolationException(response.toString());
         }
     }
 
@@ -63,14 +63,14 @@ final class Checks {
     }
 
     /** Skips the case if the response shows that an optional endpoint is not implemented. */
-    static void requireOffered(Response response, String part) {
+    static void assumeSupported(Response response, String part) {
         if (response.status() == 404 && response.text().equals("invalid path")) {
-            throw new NotOfferedException(part);
+            throw new UnsupportedFeatureException(part);
         }
     }
 
     /** Returns a script that verifies that the frames are discarded and the stream remains usable. */
-    static Script goesOn(StreamKind kind, Bytes frames) {
+    static Script ignores(StreamKind kind, Bytes frames) {
         return subject -> {
             try (Feed feed = subject.feed(kind)) {
                 feed.write(frames.apply(subject));
@@ -87,41 +87,40 @@ final class Checks {
                 feed.write(kind == StreamKind.MSGAPP ? Frames.msgApp(bytes) : Frames.message(bytes));
                 long mark = subject.nextMark();
                 feed.write(marked(subject, kind, mark));
-                List<Taken> before = subject.takenBefore(mark, feed);
-                if (!subject.raft().showsMessages()) {
+                List<Delivery> before = subject.awaitDelivery(mark, feed);
+                if (!subject.raft().exposesMessages()) {
                     return;
                 }
                 // Proposals may be queued, so later messages can overtake them.
-                expectOnly(bytes, before.isEmpty() ? List.of(subject.nextTaken()) : before);
+                expectOnly(bytes, before.isEmpty() ? List.of(subject.nextDelivery()) : before);
             }
         };
     }
 
-    static void expectOnly(byte[] message, List<Taken> taken) throws BrokenRuleException {
-        Taken sent = Taken.message(message);
-        if (!taken.equals(List.of(sent))) {
-            throw new BrokenRuleException("sent " + sent + ", and Raft got " + taken);
+    static void expectOnly(byte[] message, List<Delivery> delivered) throws ProtocolViolationException {
+        Delivery sent = Delivery.message(message);
+        if (!delivered.equals(List.of(sent))) {
+            throw new ProtocolViolationException("sent " + sent + ", but Raft received " + delivered);
         }
     }
 
     /** Returns a script that verifies that corrupt frames close the stream and that a new stream works. */
-    static Script ends(StreamKind kind, Bytes frames) {
+    static Script closesStream(StreamKind kind, Bytes frames) {
         return subject -> {
             try (Feed feed = subject.feed(kind)) {
-                expectEnd(subject, feed, frames.apply(subject));
+                expectClosed(subject, feed, frames.apply(subject));
             }
             expectNewStream(subject, kind);
         };
     }
 
-    static void expectEnd(Subject subject, Feed feed, byte[] bytes) throws IOException, BrokenRuleException {
-        if (!isEndedBy(feed, bytes, subject.limit(PROMPTLY))) {
-            throw new BrokenRuleException(
-                    "the stream stayed open for " + PROMPTLY.toSeconds() + " s, without a message");
+    static void expectClosed(Subject subject, Feed feed, byte[] bytes) throws IOException, ProtocolViolationException {
+        if (!isClosedBy(feed, bytes, subject.limit(CLOSE_TIMEOUT))) {
+            throw new ProtocolViolationException("stream was not closed within " + CLOSE_TIMEOUT.toSeconds() + " s");
         }
     }
 
-    private static boolean isEndedBy(Feed feed, byte[] bytes, Duration limit) throws IOException {
+    private static boolean isClosedBy(Feed feed, byte[] bytes, Duration limit) throws IOException {
         try {
             feed.write(bytes);
         } catch (IOException ended) {
@@ -133,7 +132,7 @@ final class Checks {
 
     /** Asserts that a new stream works and that no earlier message is delivered. */
     static void expectNewStream(Subject subject, StreamKind kind)
-            throws BrokenRuleException, IOException, InterruptedException {
+            throws ProtocolViolationException, IOException, InterruptedException {
         try (Feed next = subject.feed(kind)) {
             expectNothingBefore(subject, next, kind);
         }
@@ -141,12 +140,13 @@ final class Checks {
 
     /** Sends a marked message and asserts that it is the next one delivered. */
     static void expectNothingBefore(Subject subject, Feed feed, StreamKind kind)
-            throws BrokenRuleException, IOException, InterruptedException {
+            throws ProtocolViolationException, IOException, InterruptedException {
         long mark = subject.nextMark();
         feed.write(marked(subject, kind, mark));
-        List<Taken> before = subject.takenBefore(mark, feed);
+        List<Delivery> before = subject.awaitDelivery(mark, feed);
         if (!before.isEmpty()) {
-            throw new BrokenRuleException("Raft got " + (subject.raft().showsMessages() ? before : "it"));
+            throw new ProtocolViolationException(
+                    "unexpected messages delivered" + (subject.raft().exposesMessages() ? ": " + before : ""));
         }
     }
 }

@@ -24,35 +24,35 @@ final class Echoes {
                 Case.of(
                         "echo.bytes",
                         Section.ECHO,
-                        "Each byte returns at once, and the response ends with the request.",
-                        "16 bytes, each after the echo of the one before, and the last chunk",
-                        "the same bytes, and the end of the response",
+                        "Each byte is echoed immediately, and the response ends when the request does.",
+                        "16 bytes, each after the previous echo, then the last chunk",
+                        "the same bytes, then the end of the response",
                         Echoes::echoed,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "echo.too-long",
                         Section.ECHO,
-                        "An echo has 16 bytes at most.",
+                        "An echo is at most 16 bytes.",
                         "17 bytes",
-                        "the last does not return, and the connection is closed",
+                        "the last byte is not echoed and the connection is closed",
                         Echoes::tooLong,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
-                        "echo.streams-stay",
+                        "echo.streams-unaffected",
                         Section.ECHO,
-                        "The echo touches no stream.",
+                        "An echo does not affect open streams.",
                         "an echo while both streams are open",
-                        "both go on",
-                        Echoes::beside,
-                        Need.PUSH),
+                        "both streams remain usable",
+                        Echoes::streamsUnaffected,
+                        Precondition.PUSH),
                 Case.of(
-                        "echo.other-addressee",
+                        "echo.other-recipient",
                         Section.CHECKS,
-                        "The echo is checked as a stream is.",
+                        "An echo request is validated like a stream request.",
                         "an echo with the ID of another member in `X-Raft-To`",
                         "412 `to field mismatch`",
                         Echoes::misaddressed,
-                        Need.PUSH));
+                        Precondition.PUSH));
     }
 
     private static Request request(Subject subject) {
@@ -64,7 +64,7 @@ final class Echoes {
 
     /** Starts an echo request, exchanges the maximum number of bytes, and returns the remaining response body. */
     private static InputStream echo(Subject subject, HttpConnection connection)
-            throws IOException, BrokenRuleException {
+            throws IOException, ProtocolViolationException {
         connection.send(request(subject));
         Headers headers = connection.readHeaders();
         if (headers.status() == 100) {
@@ -72,46 +72,46 @@ final class Echoes {
         }
         InputStream body = connection.body(headers);
         if (headers.status() != 200) {
-            Response refusal = Response.of(headers, body);
-            Checks.requireOffered(refusal, "the echo");
-            throw new BrokenRuleException(refusal.toString());
+            Response rejection = Response.of(headers, body);
+            Checks.assumeSupported(rejection, "the echo endpoint");
+            throw new ProtocolViolationException(rejection.toString());
         }
         for (int i = 1; i <= LIMIT; i++) {
             connection.writeChunk(new byte[] {(byte) i});
             int returned = body.read();
             if (returned != i) {
-                throw new BrokenRuleException(
-                        returned < 0
-                                ? "the response ended before byte " + i
-                                : "byte " + i + " returned as " + returned);
+                throw new ProtocolViolationException(
+                        returned < 0 ? "response ended before byte " + i : "byte " + i + " was echoed as " + returned);
             }
         }
         return body;
     }
 
-    private static void echoed(Subject subject) throws IOException, BrokenRuleException {
+    private static void echoed(Subject subject) throws IOException, ProtocolViolationException {
         try (HttpConnection connection = subject.connection()) {
             InputStream rest = echo(subject, connection);
             connection.endChunks();
             if (rest.read() >= 0) {
-                throw new BrokenRuleException("more bytes than were sent");
+                throw new ProtocolViolationException("echo returned more bytes than were sent");
             }
         }
     }
 
-    private static void tooLong(Subject subject) throws IOException, BrokenRuleException {
+    private static void tooLong(Subject subject) throws IOException, ProtocolViolationException {
         try (HttpConnection connection = subject.connection()) {
             InputStream rest = echo(subject, connection);
             connection.writeChunk(new byte[1]);
             try {
-                throw new BrokenRuleException(rest.read() < 0 ? "the response ended properly" : "it returned");
-            } catch (EOFException | SocketException cut) {
+                throw new ProtocolViolationException(
+                        rest.read() < 0 ? "response completed instead of being aborted" : "byte 17 was echoed");
+            } catch (EOFException | SocketException expected) {
                 // Expected: the implementation closed the connection.
             }
         }
     }
 
-    private static void beside(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void streamsUnaffected(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         try (Feed msgApps = subject.feed(StreamKind.MSGAPP);
                 Feed messages = subject.feed(StreamKind.MESSAGE)) {
             echoed(subject);
@@ -120,10 +120,10 @@ final class Echoes {
         }
     }
 
-    private static void misaddressed(Subject subject) throws IOException, BrokenRuleException {
-        Response response = subject.ask(
-                request(subject).with(Request.TO, Long.toHexString(subject.ids().other())), Checks.NOTHING);
-        Checks.requireOffered(response, "the echo");
+    private static void misaddressed(Subject subject) throws IOException, ProtocolViolationException {
+        Response response = subject.exchange(
+                request(subject).with(Request.TO, Long.toHexString(subject.ids().other())), Checks.EMPTY);
+        Checks.assumeSupported(response, "the echo endpoint");
         Checks.expect(response, 412, "to field mismatch");
     }
 }

@@ -22,57 +22,57 @@ final class Extensions {
     private Extensions() {}
 
     static List<Case> all() {
-        String unknown = "Unknown extensions are ignored, and the response names only those in use.";
-        String counted = "an acknowledgement of 2 delivered, 1 refused and 3 link heartbeats";
+        String unknown = "Unknown extensions are ignored, and the response lists only the active ones.";
+        String counted = "an acknowledgement of 2 delivered messages, 1 rejected message and 3 link heartbeats";
         return List.of(
                 Case.of(
                         "extension.none",
                         Section.NEGOTIATION,
-                        "Every peer accepts the base.",
+                        "Every peer supports the base protocol.",
                         "a stream without `X-Rafthttp-Extensions`",
-                        "no extension in the response, and acknowledgements of 8 bytes",
+                        "no extensions in the response, and 8-byte acknowledgements",
                         subject -> base(subject, subject.push(MESSAGE)),
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "extension.unknown",
                         Section.NEGOTIATION,
                         unknown,
                         "a stream that offers `no-such, full-acks-9`",
-                        "no extension in the response, and acknowledgements of 8 bytes",
+                        "no extensions in the response, and 8-byte acknowledgements",
                         subject -> base(subject, offer(subject, "no-such, full-acks-9")),
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "extension.full-acks",
                         Section.NEGOTIATION,
-                        "The response names the extensions that are in use.",
-                        "a stream that offers `full-acks`: two messages, one to another member, and three link heartbeats",
+                        "The response lists the active extensions.",
+                        "with `full-acks`: two valid messages, one misaddressed message and three link heartbeats",
                         "`full-acks` in the response, and " + counted,
                         subject -> full(subject, FULL_ACKS),
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "extension.list",
                         Section.NEGOTIATION,
                         unknown,
-                        "the same frames in a stream that offers `no-such`, and in a second header `other,Full-Acks , third`",
+                        "messages and link heartbeats, offering `no-such` and, in a second header, `other,Full-Acks , third`",
                         "only `full-acks` in the response, and " + counted,
                         Extensions::listed,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "extension.full-acks-heartbeat",
                         Section.ACKNOWLEDGEMENTS,
-                        "An acknowledgement says which link heartbeat it responds to, and counts all messages before that one.",
-                        "20 times a message and a link heartbeat, with `full-acks`",
-                        "the response to each link heartbeat has its number, and as many messages",
+                        "An acknowledgement identifies its link heartbeat and counts all earlier messages.",
+                        "20 pairs of a message and a link heartbeat, with `full-acks`",
+                        "the nth link heartbeat is acknowledged with heartbeat count n and message count n",
                         Extensions::acknowledged,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "extension.quiet",
                         Section.NEGOTIATION,
-                        "An idle msgapp stream with `quiet` is still acknowledged, and stays open.",
+                        "An idle msgapp stream with `quiet` remains open and is still acknowledged.",
                         "a message and a link heartbeat, then silence, then a message",
-                        "an acknowledgement within 3 s of silence, and Raft gets both",
+                        "an acknowledgement within 3 s of silence; both messages are delivered",
                         Extensions::quiet,
-                        Need.PUSH));
+                        Precondition.PUSH));
     }
 
     private static Request offer(Subject subject, String extensions) {
@@ -87,23 +87,23 @@ final class Extensions {
                 .collect(Collectors.toSet());
     }
 
-    static void expectInUse(Headers response, Set<String> expected) throws BrokenRuleException {
+    static void expectInUse(Headers response, Set<String> expected) throws ProtocolViolationException {
         if (!inUse(response).equals(expected)) {
-            throw new BrokenRuleException("the response names the extensions " + inUse(response));
+            throw new ProtocolViolationException("unexpected extensions in response: " + inUse(response));
         }
     }
 
     private static void base(Subject subject, Request request)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         try (PushedFeed feed = subject.pushedFeed(MESSAGE, request)) {
             expectInUse(feed.response(), Set.of());
             Checks.expectNothingBefore(subject, feed, MESSAGE);
             Acknowledgements.expectCount(subject, feed, 1);
             // If the acknowledgement were 24 bytes long, the next value would be the rejected message count.
             feed.write(MESSAGE.linkHeartbeat());
-            long next = feed.acknowledged(subject.limit(Acknowledgements.DEAD));
+            long next = feed.acknowledged(subject.limit(Acknowledgements.SILENCE_TIMEOUT));
             if (next != 1) {
-                throw new BrokenRuleException("an acknowledgement of 1, and then of " + next);
+                throw new ProtocolViolationException("acknowledged count changed from 1 to " + next);
             }
         }
     }
@@ -114,12 +114,12 @@ final class Extensions {
         PushedFeed feed = subject.pushedFeed(kind, subject.push(kind).with(Request.EXTENSIONS, offered));
         if (!inUse(feed.response()).containsAll(tokens)) {
             feed.close();
-            throw new NotOfferedException(offered);
+            throw new UnsupportedFeatureException(offered);
         }
         return feed;
     }
 
-    private static void quiet(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void quiet(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         try (PushedFeed feed = open(subject, StreamKind.MSGAPP, Set.of("quiet"))) {
             Checks.expectNothingBefore(subject, feed, StreamKind.MSGAPP);
             feed.write(StreamKind.MSGAPP.linkHeartbeat());
@@ -133,22 +133,22 @@ final class Extensions {
         PushedFeed feed = subject.pushedFeed(MESSAGE, offer(subject, offered));
         if (inUse(feed.response()).isEmpty()) {
             feed.close();
-            throw new NotOfferedException(FULL_ACKS);
+            throw new UnsupportedFeatureException(FULL_ACKS);
         }
         return feed;
     }
 
-    private static void listed(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void listed(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         openFull(subject, FULL_ACKS).close();
         try {
             full(subject, "no-such\r\n" + Request.EXTENSIONS + ": other,Full-Acks , third");
-        } catch (NotOfferedException onlyAlone) {
-            throw new BrokenRuleException("`full-acks` is used only if it is offered alone");
+        } catch (UnsupportedFeatureException e) {
+            throw new ProtocolViolationException("`full-acks` was ignored when offered with other extensions");
         }
     }
 
     private static void full(Subject subject, String offered)
-            throws IOException, BrokenRuleException, InterruptedException {
+            throws IOException, ProtocolViolationException, InterruptedException {
         try (PushedFeed feed = openFull(subject, offered)) {
             expectInUse(feed.response(), Set.of(FULL_ACKS));
             byte[] heartbeat = MESSAGE.linkHeartbeat();
@@ -162,33 +162,35 @@ final class Extensions {
                     Checks.marked(subject, MESSAGE, mark),
                     heartbeat));
             expectAck(subject, feed, 2, 1, 3);
-            subject.takenBefore(mark);
+            subject.awaitDelivery(mark);
         }
     }
 
-    private static void acknowledged(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void acknowledged(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         try (PushedFeed feed = openFull(subject, FULL_ACKS)) {
             for (int i = 1; i <= 20; i++) {
                 long mark = subject.nextMark();
                 feed.write(Frames.join(Checks.marked(subject, MESSAGE, mark), MESSAGE.linkHeartbeat()));
                 expectAck(subject, feed, i, 0, i);
-                subject.takenBefore(mark);
+                subject.awaitDelivery(mark);
             }
         }
     }
 
     /** Reads until the given link heartbeat is acknowledged, then verifies all counters. */
-    private static void expectAck(Subject subject, PushedFeed feed, long delivered, long refused, long heartbeat)
-            throws IOException, BrokenRuleException {
-        long end = System.nanoTime() + 2 * subject.limit(Acknowledgements.DEAD).toNanos();
+    private static void expectAck(Subject subject, PushedFeed feed, long delivered, long rejected, long heartbeat)
+            throws IOException, ProtocolViolationException {
+        long end = System.nanoTime()
+                + 2 * subject.limit(Acknowledgements.SILENCE_TIMEOUT).toNanos();
         long[] numbers = new long[3];
         while (numbers[2] < heartbeat && System.nanoTime() < end) {
             for (int i = 0; i < numbers.length; i++) {
-                numbers[i] = feed.acknowledged(subject.limit(Acknowledgements.DEAD));
+                numbers[i] = feed.acknowledged(subject.limit(Acknowledgements.SILENCE_TIMEOUT));
             }
         }
-        if (!Arrays.equals(numbers, new long[] {delivered, refused, heartbeat})) {
-            throw new BrokenRuleException("an acknowledgement of " + Arrays.toString(numbers));
+        if (!Arrays.equals(numbers, new long[] {delivered, rejected, heartbeat})) {
+            throw new ProtocolViolationException("unexpected acknowledgement: " + Arrays.toString(numbers));
         }
     }
 }

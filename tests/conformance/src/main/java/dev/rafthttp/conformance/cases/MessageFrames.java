@@ -15,12 +15,12 @@ import java.util.Locale;
 /** Test cases for framing and message validation on the message stream. */
 final class MessageFrames {
     private static final StreamKind MESSAGE = StreamKind.MESSAGE;
-    private static final String STAYS = "Raft does not get it, and the stream goes on";
+    private static final String DISCARDED = "the message is discarded and the stream remains usable";
     private static final String CORRUPT =
-            "Corrupt bytes end the stream. They never end the process, and nothing is guessed.";
-    private static final String LENGTHS = "Memory grows with the bytes that have arrived, never with a length.";
+            "Corrupt input closes the stream without crashing the process or delivering a message.";
+    private static final String LENGTHS = "Memory use depends on the bytes received, not on a declared length.";
     private static final String RULES =
-            "A message of a wrong member or type is not given to Raft, and its stream goes on.";
+            "A message with an invalid sender, recipient or type is discarded without closing the stream.";
 
     private MessageFrames() {}
 
@@ -31,74 +31,74 @@ final class MessageFrames {
                         Section.MESSAGE_FRAMES,
                         "A MsgHeartbeat from 0 to 0 is a link heartbeat, which never reaches Raft.",
                         "a link heartbeat",
-                        STAYS,
-                        Checks.goesOn(MESSAGE, ignored -> MESSAGE.linkHeartbeat())),
+                        DISCARDED,
+                        Checks.ignores(MESSAGE, ignored -> MESSAGE.linkHeartbeat())),
                 Case.of(
                         "message.empty",
                         Section.MESSAGES,
-                        "A message of zero bytes is no message.",
+                        "An empty message is invalid.",
                         "a frame of length 0",
-                        STAYS,
-                        Checks.goesOn(MESSAGE, ignored -> Frames.u64(0))),
+                        DISCARDED,
+                        Checks.ignores(MESSAGE, ignored -> Frames.u64(0))),
                 Case.of(
                         "message.cut",
                         Section.LIMITS,
-                        "A frame that is not complete is not delivered.",
-                        "a message, cut at its interesting offsets, and the end of the stream",
-                        "Raft gets nothing, and the next streams work",
+                        "A truncated frame is not delivered.",
+                        "a message truncated at various offsets, each followed by a disconnect",
+                        "nothing is delivered and a new stream works",
                         MessageFrames::cut),
                 Case.of(
                         "message.corrupt",
                         Section.LIMITS,
                         CORRUPT,
-                        "a frame that is no protobuf",
+                        "a frame with invalid protobuf",
                         "the stream is closed",
-                        Checks.ends(MESSAGE, ignored -> Frames.message(new byte[] {-1, -1, -1}))),
+                        Checks.closesStream(MESSAGE, ignored -> Frames.message(new byte[] {-1, -1, -1}))),
                 Case.of(
                         "message.length",
                         Section.LIMITS,
                         LENGTHS,
                         "a frame of 2^63 bytes",
                         "the stream is closed",
-                        Checks.ends(MESSAGE, ignored -> Frames.u64(1L << 63))),
+                        Checks.closesStream(MESSAGE, ignored -> Frames.u64(1L << 63))),
                 Case.of(
                         "message.length-limit",
                         Section.LIMITS,
                         LENGTHS,
-                        "a frame of 512 MiB and one byte",
+                        "a frame of 512 MiB + 1 byte",
                         "the stream is closed",
-                        Checks.ends(MESSAGE, ignored -> Frames.u64((512L << 20) + 1))),
+                        Checks.closesStream(MESSAGE, ignored -> Frames.u64((512L << 20) + 1))),
                 Case.of(
                         "message.unknown-fields",
                         Section.LIMITS,
-                        "What decoding may cost is limited.",
-                        "a MsgHeartbeat of 8 MiB of unknown fields",
-                        "a message on the other stream arrives, whether this one is closed or not",
-                        Costs.of(
+                        "Decoding cost is bounded.",
+                        "a MsgHeartbeat with 8 MiB of unknown fields",
+                        "the other stream still delivers messages; this stream may be closed",
+                        CostlyFrames.of(
                                 MESSAGE,
                                 subject -> Frames.message(subject.heartbeat(1)
-                                        .raw(Costs.unknownFields(8 << 20))
+                                        .raw(CostlyFrames.unknownFields(8 << 20))
                                         .bytes()))),
                 Case.of(
                         "message.other-from",
                         Section.MESSAGES,
                         RULES,
-                        "a MsgHeartbeat from another member than the stream's",
-                        STAYS,
-                        Checks.goesOn(
+                        "a MsgHeartbeat from a member other than the stream's sender",
+                        DISCARDED,
+                        Checks.ignores(
                                 MESSAGE,
                                 subject -> heartbeat(
                                         subject,
                                         subject.ids().other(),
                                         subject.ids().member())),
-                        Need.MESSAGES),
+                        Precondition.MESSAGES),
                 Case.of(
                         "message.other-to",
                         Section.MESSAGES,
                         RULES,
                         "a MsgHeartbeat to another member",
-                        STAYS,
-                        Checks.goesOn(
+                        DISCARDED,
+                        Checks.ignores(
                                 MESSAGE,
                                 subject -> heartbeat(
                                         subject,
@@ -109,7 +109,7 @@ final class MessageFrames {
                         Section.MESSAGES,
                         "Raft forwards some messages without changing their `from`.",
                         "a MsgReadIndex from a third member",
-                        "Raft gets it",
+                        "the message is delivered",
                         Checks.delivers(
                                 MESSAGE,
                                 subject -> RaftMessage.of(
@@ -122,7 +122,7 @@ final class MessageFrames {
                         Section.MESSAGES,
                         "Contexts are opaque.",
                         "a MsgHeartbeatResp with a context of one byte",
-                        "Raft gets it, and the process lives",
+                        "the message is delivered and the process does not crash",
                         Checks.delivers(
                                 MESSAGE,
                                 subject -> RaftMessage.of(
@@ -134,9 +134,9 @@ final class MessageFrames {
                 Case.of(
                         "message.far-commit",
                         Section.MESSAGES,
-                        "The transport decides nothing about Raft.",
-                        "a MsgHeartbeat whose commit is far beyond the log",
-                        "Raft gets it, and the process lives",
+                        "The transport does not validate Raft semantics.",
+                        "a MsgHeartbeat with a commit index far beyond the end of the log",
+                        "the message is delivered and the process does not crash",
                         Checks.delivers(MESSAGE, subject -> subject.heartbeat(0).commit(1_000_000)))));
         for (MessageType type : MessageType.values()) {
             all.add(ofType(type));
@@ -157,18 +157,18 @@ final class MessageFrames {
                 ? Case.of(
                         id,
                         Section.MESSAGES,
-                        "Some types are only for the member itself.",
+                        "Local message types are not accepted from peers.",
                         "a " + type,
-                        STAYS,
-                        Checks.goesOn(
+                        DISCARDED,
+                        Checks.ignores(
                                 MESSAGE,
                                 subject -> Frames.message(message(subject, type).bytes())))
                 : Case.of(
                         id,
                         Section.MESSAGES,
-                        "All other types cross on the message stream.",
+                        "The message stream carries all non-local message types.",
                         "a " + type,
-                        "Raft gets it",
+                        "the message is delivered",
                         Checks.delivers(MESSAGE, subject -> message(subject, type)));
     }
 
@@ -182,7 +182,7 @@ final class MessageFrames {
                 : message;
     }
 
-    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         byte[] frame = Checks.marked(subject, MESSAGE, subject.nextMark());
         int[] lengths = {1, 7, 8, 9, frame.length / 2, frame.length - 1};
         for (int length : lengths) {

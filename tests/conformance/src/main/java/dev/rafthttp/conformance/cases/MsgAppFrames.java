@@ -1,8 +1,8 @@
 package dev.rafthttp.conformance.cases;
 
+import dev.rafthttp.conformance.member.Delivery;
 import dev.rafthttp.conformance.member.Feed;
 import dev.rafthttp.conformance.member.Subject;
-import dev.rafthttp.conformance.member.Taken;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.StreamKind;
@@ -15,18 +15,18 @@ import java.util.List;
 final class MsgAppFrames {
     private static final StreamKind MSGAPP = StreamKind.MSGAPP;
     private static final byte[] DATA = {1, 2, 3};
-    private static final long FAR = 1L << 63;
+    private static final long HUGE_LENGTH = 1L << 63;
     private static final long LIMIT = 512L << 20;
 
     /** The log of a new three-member cluster contains three entries at term 1. */
     private static final long FIRST_INDEX = 3;
 
     private static final String LENGTHS =
-            "Memory grows with the bytes that have arrived, never with a length or count.";
+            "Memory use depends on the bytes received, not on a declared length or count.";
     private static final String CORRUPT =
-            "Corrupt bytes end the stream. They never end the process, and nothing is guessed.";
+            "Corrupt input closes the stream without crashing the process or delivering a message.";
     private static final String RULES =
-            "A message of a wrong member or type is not given to Raft, and its stream goes on.";
+            "A message with an invalid sender, recipient or type is discarded without closing the stream.";
 
     private MsgAppFrames() {}
 
@@ -36,31 +36,31 @@ final class MsgAppFrames {
                         "msgapp.heartbeat",
                         Section.MSGAPP_FRAMES,
                         "A link heartbeat never reaches Raft.",
-                        "a byte 0",
-                        "Raft does not get it, and the stream goes on",
-                        Checks.goesOn(MSGAPP, ignored -> new byte[] {0})),
+                        "a zero byte",
+                        "the message is discarded and the stream remains usable",
+                        Checks.ignores(MSGAPP, ignored -> new byte[] {0})),
                 Case.of(
                         "msgapp.entries",
                         Section.MSGAPP_FRAMES,
-                        "An AppEntries frame continues the term and index of the frame before.",
+                        "An AppEntries frame continues from the term and index of the previous frame.",
                         "a MsgApp with two entries, and an AppEntries frame with two more",
-                        "Raft gets two messages, the second with the term and the index after the first",
+                        "both messages are delivered; the second continues from the term and index of the first",
                         MsgAppFrames::continued,
-                        Need.MESSAGES),
+                        Precondition.MESSAGES),
                 Case.of(
                         "msgapp.new-stream",
                         Section.MSGAPP_FRAMES,
-                        "The state of a stream begins at term 0 and index 0.",
-                        "an AppEntries frame as the first of a stream",
-                        "Raft gets a MsgApp of term 0 and index 0",
+                        "A new stream starts at term 0 and index 0.",
+                        "an AppEntries frame at the start of a stream",
+                        "a MsgApp with term 0 and index 0 is delivered",
                         MsgAppFrames::first,
-                        Need.MESSAGES),
+                        Precondition.MESSAGES),
                 Case.of(
                         "msgapp.large",
                         Section.LIMITS,
-                        "A message may have 512 MiB.",
+                        "A message can be up to 512 MiB.",
                         "a MsgApp with an entry of 4 MiB",
-                        "Raft gets it",
+                        "the message is delivered",
                         Checks.delivers(
                                 MSGAPP,
                                 subject -> subject.app(subject.nextMark())
@@ -68,26 +68,25 @@ final class MsgAppFrames {
                 Case.of(
                         "msgapp.unknown-field",
                         Section.MESSAGES,
-                        "Unknown fields are no error, and stay with their message.",
-                        "a MsgApp with a field 100",
-                        "Raft gets it",
+                        "Unknown fields are accepted and preserved.",
+                        "a MsgApp with unknown field 100",
+                        "the message is delivered",
                         Checks.delivers(
                                 MSGAPP,
                                 subject -> subject.app(subject.nextMark()).raw(RaftMessage.unknownField(7)))),
                 Case.of(
                         "msgapp.gap",
                         Section.MESSAGES,
-                        "The transport decides nothing about Raft.",
-                        "a MsgApp whose entries have indexes 9 and 5, after an entry that the member has",
-                        "Raft gets it, and the process lives",
+                        "The transport does not validate Raft semantics.",
+                        "a MsgApp with entry indexes 9 and 5, following an entry in the member's log",
+                        "the message is delivered and the process does not crash",
                         Checks.delivers(MSGAPP, MsgAppFrames::unordered)),
                 Case.of(
                         "msgapp.cut",
                         Section.LIMITS,
-                        "A frame that is not complete is not delivered.",
-                        "a MsgApp and an AppEntries frame, each cut at its interesting offsets, and the end of the"
-                                + " stream",
-                        "Raft gets nothing, and the next streams work",
+                        "A truncated frame is not delivered.",
+                        "MsgApp and AppEntries frames truncated at various offsets, each followed by a" + " disconnect",
+                        "nothing is delivered and a new stream works",
                         MsgAppFrames::cut),
                 Case.of(
                         "msgapp.unknown-frame",
@@ -95,84 +94,85 @@ final class MsgAppFrames {
                         CORRUPT,
                         "a frame of type 3",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.join(new byte[] {3}, Frames.u64(0)))),
+                        Checks.closesStream(MSGAPP, ignored -> Frames.join(new byte[] {3}, Frames.u64(0)))),
                 Case.of(
                         "msgapp.corrupt",
                         Section.LIMITS,
                         CORRUPT,
-                        "a MsgApp frame whose message is no protobuf",
+                        "a MsgApp frame with invalid protobuf",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.msgApp(new byte[] {-1, -1, -1}))),
+                        Checks.closesStream(MSGAPP, ignored -> Frames.msgApp(new byte[] {-1, -1, -1}))),
                 Case.of(
                         "msgapp.corrupt-entry",
                         Section.LIMITS,
                         CORRUPT,
-                        "an AppEntries frame whose entry is no protobuf",
+                        "an AppEntries frame with an invalid protobuf entry",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.appEntries(List.of(new byte[] {-1, -1, -1}), 0))),
+                        Checks.closesStream(MSGAPP, ignored -> Frames.appEntries(List.of(new byte[] {-1, -1, -1}), 0))),
                 Case.of(
                         "msgapp.length",
                         Section.LIMITS,
                         LENGTHS,
                         "a MsgApp frame of 2^63 bytes",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(FAR)))),
+                        Checks.closesStream(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(HUGE_LENGTH)))),
                 Case.of(
                         "msgapp.length-limit",
                         Section.LIMITS,
                         LENGTHS,
-                        "a MsgApp frame of 512 MiB and one byte",
+                        "a MsgApp frame of 512 MiB + 1 byte",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(LIMIT + 1)))),
+                        Checks.closesStream(MSGAPP, ignored -> Frames.join(new byte[] {2}, Frames.u64(LIMIT + 1)))),
                 Case.of(
                         "msgapp.entry-length",
                         Section.LIMITS,
                         LENGTHS,
                         "an entry of 2^63 bytes",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.join(Frames.appEntriesHeader(1), Frames.u64(FAR)))),
+                        Checks.closesStream(
+                                MSGAPP, ignored -> Frames.join(Frames.appEntriesHeader(1), Frames.u64(HUGE_LENGTH)))),
                 Case.of(
                         "msgapp.count",
                         Section.LIMITS,
                         LENGTHS,
                         "an AppEntries frame of 2^60 entries",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.appEntriesHeader(1L << 60))),
+                        Checks.closesStream(MSGAPP, ignored -> Frames.appEntriesHeader(1L << 60))),
                 Case.of(
                         "msgapp.count-negative",
                         Section.LIMITS,
                         LENGTHS,
                         "an AppEntries frame of 2^64 - 1 entries",
                         "the stream is closed",
-                        Checks.ends(MSGAPP, ignored -> Frames.appEntriesHeader(-1))),
+                        Checks.closesStream(MSGAPP, ignored -> Frames.appEntriesHeader(-1))),
                 Case.of(
                         "msgapp.empty-entries",
                         Section.LIMITS,
-                        "What decoding may cost is limited.",
+                        "Decoding cost is bounded.",
                         "an AppEntries frame of 4,000,000 empty entries",
-                        "a message on the other stream arrives, whether this one is closed or not",
-                        Costs.of(
+                        "the other stream still delivers messages; this stream may be closed",
+                        CostlyFrames.of(
                                 MSGAPP,
                                 ignored -> Frames.join(
                                         Frames.appEntriesHeader(4_000_000), new byte[Long.BYTES * 4_000_001]))),
                 Case.of(
                         "msgapp.unknown-fields",
                         Section.LIMITS,
-                        "What decoding may cost is limited.",
-                        "a MsgApp of 8 MiB of unknown fields",
-                        "a message on the other stream arrives, whether this one is closed or not",
-                        Costs.of(
+                        "Decoding cost is bounded.",
+                        "a MsgApp with 8 MiB of unknown fields",
+                        "the other stream still delivers messages; this stream may be closed",
+                        CostlyFrames.of(
                                 MSGAPP,
                                 subject -> Frames.msgApp(subject.app(1)
-                                        .raw(Costs.unknownFields(8 << 20))
+                                        .raw(CostlyFrames.unknownFields(8 << 20))
                                         .bytes()))),
                 Case.of(
                         "msgapp.other-type",
                         Section.MESSAGES,
                         RULES,
                         "a MsgHeartbeat on the msgapp stream",
-                        "Raft does not get it, and the stream goes on",
-                        Checks.goesOn(
+                        "the message is discarded and the stream remains usable",
+                        Checks.ignores(
                                 MSGAPP,
                                 subject -> Frames.msgApp(
                                         subject.heartbeat(subject.nextMark()).bytes()))),
@@ -180,22 +180,22 @@ final class MsgAppFrames {
                         "msgapp.other-from",
                         Section.MESSAGES,
                         RULES,
-                        "a MsgApp from another member than the stream's",
-                        "Raft does not get it, and the stream goes on",
-                        Checks.goesOn(
+                        "a MsgApp from a member other than the stream's sender",
+                        "the message is discarded and the stream remains usable",
+                        Checks.ignores(
                                 MSGAPP,
                                 subject -> app(
                                         subject,
                                         subject.ids().other(),
                                         subject.ids().member())),
-                        Need.MESSAGES),
+                        Precondition.MESSAGES),
                 Case.of(
                         "msgapp.other-to",
                         Section.MESSAGES,
                         RULES,
                         "a MsgApp to another member",
-                        "Raft does not get it, and the stream goes on",
-                        Checks.goesOn(
+                        "the message is discarded and the stream remains usable",
+                        Checks.ignores(
                                 MSGAPP,
                                 subject -> app(
                                         subject,
@@ -225,30 +225,31 @@ final class MsgAppFrames {
                 .commit(commit);
     }
 
-    private static void continued(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void continued(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         RaftMessage whole = expected(subject, 7, 10, 9).entry(entry(11)).entry(entry(12));
         RaftMessage rebuilt = expected(subject, 7, 12, 11).entry(entry(13)).entry(entry(14));
         try (Feed feed = subject.feed(MSGAPP)) {
             feed.write(Frames.msgApp(whole.bytes()));
             feed.write(Frames.appEntries(List.of(entry(13), entry(14)), 11));
-            expectTaken(subject, whole);
-            expectTaken(subject, rebuilt);
+            expectDelivered(subject, whole);
+            expectDelivered(subject, rebuilt);
         }
     }
 
-    private static void first(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void first(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         try (Feed feed = subject.feed(MSGAPP)) {
             feed.write(Frames.appEntries(List.of(entry(1)), 5));
-            expectTaken(subject, expected(subject, 0, 0, 5).entry(entry(1)));
+            expectDelivered(subject, expected(subject, 0, 0, 5).entry(entry(1)));
         }
     }
 
-    static void expectTaken(Subject subject, RaftMessage message)
-            throws IOException, BrokenRuleException, InterruptedException {
-        String sent = Taken.message(message.bytes()).value();
-        String taken = subject.nextTaken().value();
-        if (!taken.equals(sent)) {
-            throw new BrokenRuleException("expected " + sent + ", and Raft got " + taken);
+    static void expectDelivered(Subject subject, RaftMessage message)
+            throws IOException, ProtocolViolationException, InterruptedException {
+        String sent = Delivery.message(message.bytes()).value();
+        String delivered = subject.nextDelivery().value();
+        if (!delivered.equals(sent)) {
+            throw new ProtocolViolationException("expected " + sent + ", but Raft received " + delivered);
         }
     }
 
@@ -262,7 +263,7 @@ final class MsgAppFrames {
                 .entry(RaftMessage.entryOf(2, 5, DATA));
     }
 
-    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         byte[] whole =
                 Frames.msgApp(expected(subject, 7, 10, 9).entry(entry(11)).bytes());
         byte[] entries = Frames.appEntries(List.of(entry(1), entry(2)), 5);

@@ -14,7 +14,7 @@ import java.util.List;
 
 /** Test cases for single messages sent with {@code POST /raft}. */
 final class Posts {
-    private static final String RULES = "A message of a wrong member or type is refused, and never given to Raft.";
+    private static final String RULES = "A message with an invalid sender, recipient or type is rejected.";
 
     private Posts() {}
 
@@ -23,35 +23,35 @@ final class Posts {
                 Case.of(
                         "post.message",
                         Section.POSTS,
-                        "204 says that Raft has taken the message.",
+                        "204 means that Raft accepted the message.",
                         "a MsgHeartbeat",
-                        "204, and Raft gets it",
-                        Posts::taken),
+                        "204; the message is delivered",
+                        Posts::delivered),
                 Case.of(
                         "post.chunked",
                         Section.POSTS,
                         "A body may be chunked.",
                         "a MsgHeartbeat in a chunked body",
-                        "204, and Raft gets it",
-                        Posts::takenChunked),
+                        "204; the message is delivered",
+                        Posts::deliveredChunked),
                 Case.of(
                         "post.empty",
                         Section.POSTS,
-                        "A message of zero bytes is no message.",
+                        "An empty message is invalid.",
                         "an empty body",
                         "400",
-                        refused(ignored -> Checks.NOTHING, 400)),
+                        rejected(ignored -> Checks.EMPTY, 400)),
                 Case.of(
                         "post.corrupt",
                         Section.POSTS,
-                        "A body that is no message is refused.",
-                        "bytes that are no protobuf",
+                        "A malformed body is rejected.",
+                        "invalid protobuf",
                         "400",
-                        refused(ignored -> new byte[] {-1, -1, -1}, 400)),
+                        rejected(ignored -> new byte[] {-1, -1, -1}, 400)),
                 Case.of(
                         "post.encoded",
                         Section.CHECKS,
-                        "A post is never encoded.",
+                        "Posts do not support content encodings.",
                         "a message with `Content-Encoding: gzip`",
                         "415",
                         Checks.responds(
@@ -62,30 +62,30 @@ final class Posts {
                 Case.of(
                         "post.too-long",
                         Section.POSTS,
-                        "A post has 64 MiB at most.",
+                        "A post is at most 64 MiB.",
                         "`Content-Length: 99999999999`",
-                        "413 at once",
+                        "413 before the body is sent",
                         subject -> Checks.expect(
-                                subject.ask(request(subject).with(Request.LENGTH, "99999999999"), Checks.NOTHING),
+                                subject.exchange(request(subject).with(Request.LENGTH, "99999999999"), Checks.EMPTY),
                                 413,
                                 "")),
                 Case.of(
                         "post.two-lengths",
                         Section.HEADERS,
-                        "Headers that can be read in two ways are refused.",
+                        "Ambiguous headers are rejected.",
                         "`Content-Length: 1` and `Content-Length: 2`",
                         "400",
                         subject -> Checks.expect(
-                                subject.ask(
+                                subject.exchange(
                                         request(subject).with(Request.LENGTH, "1\r\nContent-Length: 2"), new byte[2]),
                                 400,
                                 "")),
                 Case.of(
                         "post.cut",
                         Section.POSTS,
-                        "A body that is not complete is not delivered.",
-                        "half a message, and the end of the connection",
-                        "Raft does not get it",
+                        "A truncated body is not delivered.",
+                        "a truncated body, then a disconnect",
+                        "the message is not delivered",
                         Posts::cut),
                 Case.of(
                         "post.other-to",
@@ -105,7 +105,7 @@ final class Posts {
                         "post.other-from",
                         Section.POSTS,
                         RULES,
-                        "a MsgHeartbeat from another member than the headers say",
+                        "a MsgHeartbeat whose sender differs from `X-Server-From`",
                         "404 `invalid from`",
                         Checks.responds(
                                 Posts::request,
@@ -121,7 +121,7 @@ final class Posts {
                         RULES,
                         "a MsgHup",
                         "400",
-                        refused(
+                        rejected(
                                 subject -> RaftMessage.of(
                                                 MessageType.MsgHup,
                                                 subject.ids().peer(),
@@ -131,25 +131,25 @@ final class Posts {
                 Case.of(
                         "post.link-heartbeat",
                         Section.POSTS,
-                        "A MsgHeartbeat from 0 to 0 belongs on the message stream and nowhere else.",
+                        "A MsgHeartbeat from 0 to 0 is valid only on the message stream.",
                         "a MsgHeartbeat from 0 to 0",
-                        "a status from 400 to 499",
+                        "a 4xx status",
                         Posts::linkHeartbeat),
                 Case.of(
                         "post.digest",
                         Section.POSTS,
-                        "A post is taken only if it matches its checksum.",
-                        "a MsgHeartbeat with the `Content-Digest` of another one, and then that other one",
-                        "400 `checksum mismatch`; then 204, and Raft gets only the second",
+                        "A post is accepted only if it matches its checksum.",
+                        "a MsgHeartbeat with a wrong `Content-Digest`, then one with a correct digest",
+                        "400 `checksum mismatch`, then 204; only the second message is delivered",
                         Posts::digest,
-                        Need.PUSH));
+                        Precondition.PUSH));
     }
 
     static Request request(Subject subject) {
         return subject.request("POST", "/raft").with("Content-Type", "application/protobuf");
     }
 
-    private static Script refused(Bytes body, int status) {
+    private static Script rejected(Bytes body, int status) {
         return Checks.responds(post -> request(post).with(Request.LENGTH, "0"), body, status, "");
     }
 
@@ -160,32 +160,35 @@ final class Posts {
                 .bytes();
     }
 
-    private static void taken(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void delivered(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         long mark = subject.nextMark();
         byte[] message = subject.heartbeat(mark).bytes();
         Response response =
-                subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
+                subject.exchange(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
         Checks.expect(response, 204, "");
-        subject.takenBefore(mark);
+        subject.awaitDelivery(mark);
     }
 
-    private static void digest(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void digest(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         byte[] other = subject.heartbeat(subject.nextMark()).bytes();
         long mark = subject.nextMark();
         byte[] message = subject.heartbeat(mark).bytes();
         Request request = request(subject).with("Content-Digest", Hash.crc32c(message));
-        Response damaged = subject.ask(request.with(Request.LENGTH, Integer.toString(other.length)), other);
+        Response damaged = subject.exchange(request.with(Request.LENGTH, Integer.toString(other.length)), other);
         if (damaged.status() == 204) {
-            throw new NotOfferedException("checksums of posts");
+            throw new UnsupportedFeatureException("post checksums");
         }
         Checks.expect(damaged, 400, "checksum mismatch");
-        Checks.expect(subject.ask(request.with(Request.LENGTH, Integer.toString(message.length)), message), 204, "");
-        if (!subject.takenBefore(mark).isEmpty()) {
-            throw new BrokenRuleException("Raft got both");
+        Checks.expect(
+                subject.exchange(request.with(Request.LENGTH, Integer.toString(message.length)), message), 204, "");
+        if (!subject.awaitDelivery(mark).isEmpty()) {
+            throw new ProtocolViolationException("message with a wrong checksum was delivered");
         }
     }
 
-    private static void takenChunked(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void deliveredChunked(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         long mark = subject.nextMark();
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject).with(Request.ENCODING, "chunked"));
@@ -193,10 +196,10 @@ final class Posts {
             connection.endChunks();
             Checks.expect(connection.readResponse(), 204, "");
         }
-        subject.takenBefore(mark);
+        subject.awaitDelivery(mark);
     }
 
-    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         byte[] message = subject.heartbeat(subject.nextMark()).bytes();
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject).with(Request.LENGTH, Integer.toString(message.length + 1)));
@@ -205,12 +208,12 @@ final class Posts {
         Checks.expectNewStream(subject, dev.rafthttp.conformance.wire.StreamKind.MESSAGE);
     }
 
-    private static void linkHeartbeat(Subject subject) throws IOException, BrokenRuleException {
+    private static void linkHeartbeat(Subject subject) throws IOException, ProtocolViolationException {
         byte[] message = RaftMessage.of(MessageType.MsgHeartbeat, 0, 0).bytes();
         Response response =
-                subject.ask(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
+                subject.exchange(request(subject).with(Request.LENGTH, Integer.toString(message.length)), message);
         if (response.status() < 400 || response.status() > 499) {
-            throw new BrokenRuleException(response.toString());
+            throw new ProtocolViolationException(response.toString());
         }
     }
 }

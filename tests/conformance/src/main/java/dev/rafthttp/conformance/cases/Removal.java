@@ -13,7 +13,7 @@ import java.util.function.Function;
 
 /** Test cases for requests from a removed member. */
 final class Removal {
-    private static final String RULE = "A removed member is told so, and must stop.";
+    private static final String RULE = "A removed member is notified of its removal and must stop.";
 
     private Removal() {}
 
@@ -23,26 +23,26 @@ final class Removal {
                         "removed.stream",
                         Section.CHECKS,
                         RULE,
-                        "a request for a stream from a removed member",
+                        "a stream request from a removed member",
                         "410",
-                        removed(Removal::stream, ignored -> Checks.NOTHING, 410, ""),
-                        Need.REMOVAL),
+                        removed(Removal::stream, ignored -> Checks.EMPTY, 410, ""),
+                        Precondition.REMOVAL),
                 Case.of(
                         "removed.post",
                         Section.CHECKS,
                         RULE,
-                        "a MsgHeartbeat by `POST /raft` from a removed member",
+                        "a MsgHeartbeat posted to `/raft` by a removed member",
                         "403 `cannot process message from removed member`",
                         removed(Removal::post, Removal::message, 403, "cannot process message from removed member"),
-                        Need.REMOVAL));
+                        Precondition.REMOVAL));
     }
 
-    private static Script removed(Function<Subject, Request> request, Bytes body, int status, String words) {
-        Script asked = Checks.responds(request, body, status, words);
+    private static Script removed(Function<Subject, Request> request, Bytes body, int status, String bodyPrefix) {
+        Script check = Checks.responds(request, body, status, bodyPrefix);
         return subject -> {
             // Repeat the removal in case the previous case crashed the process.
             subject.raft().removeOther(subject.nextTerm());
-            asked.run(subject);
+            check.run(subject);
         };
     }
 

@@ -19,14 +19,14 @@ final class RequestHeaders {
 
     static List<Case> all() {
         List<Case> all = new ArrayList<>();
-        all.addAll(ofEndpoint("stream", "a request for a stream", RequestHeaders::stream, List.of()));
-        all.addAll(
-                ofEndpoint("post", "`POST /raft`", subject -> subject.request("POST", "/raft"), List.of(Need.MEMBER)));
+        all.addAll(ofEndpoint("stream", "a stream request", RequestHeaders::stream, List.of()));
+        all.addAll(ofEndpoint(
+                "post", "`POST /raft`", subject -> subject.request("POST", "/raft"), List.of(Precondition.MEMBER)));
         all.addAll(ofEndpoint(
                 "snapshot",
                 "`POST /raft/snapshot`",
                 subject -> subject.request("POST", "/raft/snapshot"),
-                List.of(Need.MEMBER)));
+                List.of(Precondition.MEMBER)));
         all.addAll(ofStreams());
         all.addAll(methods());
         return all;
@@ -37,114 +37,114 @@ final class RequestHeaders {
         return subject.dialect() == Dialect.PUSH ? subject.push(StreamKind.MESSAGE) : subject.pull(StreamKind.MESSAGE);
     }
 
-    private static List<Case> ofEndpoint(String group, String what, Function<Subject, Request> good, List<Need> needs) {
-        String clusters = "Members of different clusters refuse each other.";
-        String versions = "A member refuses a version below its minimum, and a minimum above its version.";
+    private static List<Case> ofEndpoint(
+            String group, String what, Function<Subject, Request> good, List<Precondition> preconditions) {
+        String clusters = "Requests from another cluster are rejected.";
+        String versions = "A member rejects a version below its minimum and a minimum above its version.";
         return List.of(
-                refused(
+                rejected(
                         group + ".other-cluster",
                         clusters,
-                        what + " with another `X-Etcd-Cluster-ID`",
+                        what + " with a different `X-Etcd-Cluster-ID`",
                         good,
                         request -> request.with(Request.CLUSTER, "1"),
                         OTHER_CLUSTER,
-                        needs),
-                refused(
+                        preconditions),
+                rejected(
                         group + ".no-cluster",
                         clusters,
                         what + " without `X-Etcd-Cluster-ID`",
                         good,
                         request -> request.without(Request.CLUSTER),
                         OTHER_CLUSTER,
-                        needs),
-                refused(
+                        preconditions),
+                rejected(
                         group + ".old-version",
                         versions,
                         what + " with `X-Server-Version: 2.3.0`",
                         good,
                         request -> request.with(Request.VERSION, "2.3.0"),
                         INCOMPATIBLE,
-                        needs),
-                refused(
+                        preconditions),
+                rejected(
                         group + ".no-version",
                         "A missing version means 2.0.0.",
                         what + " without `X-Server-Version`",
                         good,
                         request -> request.without(Request.VERSION),
                         INCOMPATIBLE,
-                        needs),
-                refused(
+                        preconditions),
+                rejected(
                         group + ".high-minimum",
                         versions,
                         what + " with `X-Min-Cluster-Version: 99.0.0`",
                         good,
                         request -> request.with(Request.MIN_VERSION, "99.0.0"),
                         INCOMPATIBLE,
-                        needs),
-                refused(
+                        preconditions),
+                rejected(
                         group + ".malformed-version",
                         "A version is `major.minor.patch`.",
                         what + " with `X-Server-Version: x`",
                         good,
                         request -> request.with(Request.VERSION, "x"),
                         INCOMPATIBLE,
-                        needs));
+                        preconditions));
     }
 
-    private static Case refused(
+    private static Case rejected(
             String id,
             String rule,
             String sent,
             Function<Subject, Request> good,
-            UnaryOperator<Request> spoilt,
-            String words,
-            List<Need> needs) {
-        Case.Script script =
-                Checks.responds(subject -> spoilt.apply(good.apply(subject)), ignored -> Checks.NOTHING, 412, words);
-        return new Case(id, Section.CHECKS, rule, sent, "412 `" + words + "`", script, needs);
+            UnaryOperator<Request> mutation,
+            String bodyPrefix,
+            List<Precondition> preconditions) {
+        Case.Script script = Checks.responds(
+                subject -> mutation.apply(good.apply(subject)), ignored -> Checks.EMPTY, 412, bodyPrefix);
+        return new Case(id, Section.CHECKS, rule, sent, "412 `" + bodyPrefix + "`", script, preconditions);
     }
 
     private static List<Case> ofStreams() {
-        String sender = "Only members have streams.";
+        String sender = "Only cluster members can open streams.";
         return List.of(
                 Case.of(
                         "stream.unknown-sender",
                         Section.CHECKS,
                         sender,
-                        "a request for a stream from a member that is not known",
+                        "a stream request from an unknown member",
                         "404 `error sender not found`",
                         Checks.responds(
                                 // If the request included URLs, the sender could be accepted as a remote.
                                 subject -> from(subject, "abc123").without("X-PeerURLs"),
-                                ignored -> Checks.NOTHING,
+                                ignored -> Checks.EMPTY,
                                 404,
                                 "error sender not found")),
                 Case.of(
                         "stream.invalid-sender",
                         Section.CHECKS,
                         sender,
-                        "a request for a stream from `xyz`, which is no ID",
+                        "a stream request with the invalid sender ID `xyz`",
                         "404 `invalid from`",
-                        Checks.responds(
-                                subject -> from(subject, "xyz"), ignored -> Checks.NOTHING, 404, "invalid from")),
+                        Checks.responds(subject -> from(subject, "xyz"), ignored -> Checks.EMPTY, 404, "invalid from")),
                 Case.of(
-                        "stream.other-addressee",
+                        "stream.other-recipient",
                         Section.CHECKS,
-                        "`X-Raft-To` is the member that is asked.",
-                        "a request for a stream with the ID of another member in `X-Raft-To`",
+                        "`X-Raft-To` must identify the receiving member.",
+                        "a stream request with the ID of another member in `X-Raft-To`",
                         "412 `to field mismatch`",
                         Checks.responds(
                                 subject -> stream(subject)
                                         .with(
                                                 Request.TO,
                                                 Long.toHexString(subject.ids().other())),
-                                ignored -> Checks.NOTHING,
+                                ignored -> Checks.EMPTY,
                                 412,
                                 "to field mismatch")),
                 Case.of(
                         "stream.unknown-kind",
                         Section.CHECKS,
-                        "There are two streams, msgapp and message.",
+                        "The only stream types are msgapp and message.",
                         "`GET /raft/stream/other/{from}`",
                         "404 `invalid path`",
                         Checks.responds(
@@ -152,34 +152,34 @@ final class RequestHeaders {
                                         "GET",
                                         "/raft/stream/other/"
                                                 + Long.toHexString(subject.ids().peer())),
-                                ignored -> Checks.NOTHING,
+                                ignored -> Checks.EMPTY,
                                 404,
                                 "invalid path")),
                 Case.of(
                         "stream.other-dialect",
                         Section.CHECKS,
-                        "A member with peers of the push dialect gives no stream to a `GET`, "
-                                + "so that nobody fetches the messages to another.",
+                        "A member rejects `GET` stream requests for push-dialect peers, "
+                                + "so that their messages cannot be intercepted.",
                         "`GET /raft/stream/message/{from}`",
                         "412 `dialect mismatch`",
                         Checks.responds(
                                 subject -> subject.pull(StreamKind.MESSAGE),
-                                ignored -> Checks.NOTHING,
+                                ignored -> Checks.EMPTY,
                                 412,
                                 "dialect mismatch"),
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "stream.encoded",
                         Section.CHECKS,
-                        "Bodies are never encoded.",
+                        "Streams do not support content encodings.",
                         "`POST /raft/stream/message` with `Content-Encoding: gzip`",
                         "415",
                         Checks.responds(
                                 subject -> subject.push(StreamKind.MESSAGE).with("Content-Encoding", "gzip"),
-                                ignored -> Checks.NOTHING,
+                                ignored -> Checks.EMPTY,
                                 415,
                                 ""),
-                        Need.PUSH));
+                        Precondition.PUSH));
     }
 
     private static Request from(Subject subject, String id) {
@@ -190,26 +190,26 @@ final class RequestHeaders {
 
     private static List<Case> methods() {
         return List.of(
-                method("post.get", "GET", "/raft", List.of(Need.MEMBER)),
-                method("snapshot.get", "GET", "/raft/snapshot", List.of(Need.MEMBER)),
+                method("post.get", "GET", "/raft", List.of(Precondition.MEMBER)),
+                method("snapshot.get", "GET", "/raft/snapshot", List.of(Precondition.MEMBER)),
                 method("stream.delete", "DELETE", "/raft/stream/message/1", List.of()));
     }
 
-    private static Case method(String id, String method, String path, List<Need> needs) {
+    private static Case method(String id, String method, String path, List<Precondition> preconditions) {
         Case.Script script = subject -> {
-            Response response = subject.ask(subject.request(method, path), Checks.NOTHING);
+            Response response = subject.exchange(subject.request(method, path), Checks.EMPTY);
             if (response.headers().field("allow").isEmpty()) {
-                throw new BrokenRuleException(response + " without `Allow`");
+                throw new ProtocolViolationException(response + " without `Allow`");
             }
             Checks.expect(response, 405, "");
         };
         return new Case(
                 id,
                 Section.CHECKS,
-                "Each path has its methods, which the response names in `Allow`.",
+                "An unsupported method is rejected, and `Allow` lists the supported ones.",
                 "`" + method + " " + path + "`",
                 "405 with `Allow`",
                 script,
-                needs);
+                preconditions);
     }
 }

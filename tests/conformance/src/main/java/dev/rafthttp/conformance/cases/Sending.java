@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 
 /** Test cases for the implementation's outbound requests and messages. */
 final class Sending {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Pattern VERSION = Pattern.compile("[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.-]+)?");
 
     private Sending() {}
@@ -28,40 +28,40 @@ final class Sending {
                 Case.of(
                         "send.headers",
                         Section.HEADERS,
-                        "Each request says who sends it to whom. A malformed version ends the etcd that reads it.",
-                        "nothing: the suite waits for the implementation to ask for a stream",
+                        "Each request identifies its sender and recipient. A malformed version crashes etcd.",
+                        "nothing; the suite waits for the implementation to dial a stream",
                         "`X-Server-From`, `X-Raft-To`, `X-Etcd-Cluster-ID`, `X-PeerURLs` and well-formed versions",
                         Sending::headers,
-                        Need.ETCD,
-                        Need.MEMBER),
+                        Precondition.ETCD,
+                        Precondition.MEMBER),
                 Case.of(
                         "send.malformed-response",
                         Section.ETCD_DIALECT,
-                        "A malformed version in a response is an error of that stream alone.",
-                        "a response with `X-Server-Version: x` to the implementation's request for a stream",
-                        "the process lives, and asks again",
+                        "A malformed version in a response fails only that stream.",
+                        "a response with `X-Server-Version: x` to the implementation's stream request",
+                        "the implementation redials without crashing",
                         Sending::malformedResponse,
-                        Need.ETCD),
+                        Precondition.ETCD),
                 Case.of(
                         "send.msgapp",
                         Section.MSGAPP_FRAMES,
-                        "What is read is exactly what was sent, also where an AppEntries frame cannot carry it.",
-                        "three MsgApps from the node: one that follows, one with a context, one of another term",
-                        "the peer reads exactly these",
+                        "Messages arrive unchanged, even if an AppEntries frame cannot represent them.",
+                        "four MsgApps from the node: two consecutive, one with a context and one with a new term",
+                        "the peer receives the messages unchanged",
                         Sending::exact,
-                        Need.NODE),
+                        Precondition.NODE),
                 Case.of(
                         "send.blocks",
                         Section.NEGOTIATION,
-                        "A writer uses the extensions that the reader has picked.",
-                        "the same MsgApps, after the peer has picked the checksums and the `zstd` that are offered",
-                        "the peer reads exactly these, from blocks",
+                        "A writer uses the extensions that the reader selected.",
+                        "four MsgApps from the node, after the peer selects the offered checksum and `zstd` extensions",
+                        "the peer receives the messages unchanged, in blocks",
                         Sending::inBlocks,
-                        Need.PUSH,
-                        Need.NODE));
+                        Precondition.PUSH,
+                        Precondition.NODE));
     }
 
-    private static void headers(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void headers(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         Headers headers = subject.requestForStream(StreamKind.MESSAGE);
         boolean isComplete = headers.field("x-server-from")
                         .equals(Long.toHexString(subject.ids().member()))
@@ -73,21 +73,21 @@ final class Sending {
                 && VERSION.matcher(headers.field("x-server-version")).matches()
                 && VERSION.matcher(headers.field("x-min-cluster-version")).matches();
         if (!isComplete) {
-            throw new BrokenRuleException(headers.toString());
+            throw new ProtocolViolationException(headers.toString());
         }
     }
 
     private static void malformedResponse(Subject subject)
-            throws IOException, BrokenRuleException, InterruptedException {
-        subject.peer().announceNext("x");
+            throws IOException, ProtocolViolationException, InterruptedException {
+        subject.peer().overrideNextVersion("x");
         try (Feed current = subject.feed(StreamKind.MESSAGE)) {
             // Closing this stream makes the implementation dial a new one.
             current.write(StreamKind.MESSAGE.linkHeartbeat());
         }
-        long end = System.nanoTime() + subject.limit(PATIENCE).toNanos();
-        while (!subject.peer().hasAnnounced()) {
+        long end = System.nanoTime() + subject.limit(TIMEOUT).toNanos();
+        while (!subject.peer().isOverrideSent()) {
             if (System.nanoTime() > end) {
-                throw new BrokenRuleException("it did not ask again");
+                throw new ProtocolViolationException("stream was not redialed after a malformed response");
             }
             Thread.onSpinWait();
         }
@@ -105,7 +105,7 @@ final class Sending {
                 .commit(3);
     }
 
-    private static void exact(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void exact(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         byte[] data = {1, 2, 3};
         List<byte[]> messages = List.of(
                 app(subject, 7, 10).entry(RaftMessage.entryOf(7, 11, data)).bytes(),
@@ -133,9 +133,9 @@ final class Sending {
         }
     }
 
-    private static void inBlocks(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
-        if (!subject.peer().switchToBlocks(subject.limit(PATIENCE))) {
-            throw new NotOfferedException("blocks");
+    private static void inBlocks(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
+        if (!subject.peer().switchToBlocks(subject.limit(TIMEOUT))) {
+            throw new UnsupportedFeatureException("blocks");
         }
         exact(subject);
     }
@@ -153,9 +153,9 @@ final class Sending {
 
     private static byte[] nextArrival(Subject subject) throws IOException, InterruptedException {
         while (true) {
-            byte[] arrival = subject.arrivals().poll(subject.limit(PATIENCE).toMillis(), TimeUnit.MILLISECONDS);
+            byte[] arrival = subject.arrivals().poll(subject.limit(TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
             if (arrival == null) {
-                throw new IOException("nothing came within " + PATIENCE.toSeconds() + " s");
+                throw new IOException("peer received no message within " + TIMEOUT.toSeconds() + " s");
             }
             if (arrival.length > 0) {
                 return arrival;
@@ -163,10 +163,10 @@ final class Sending {
         }
     }
 
-    private static void expectEqual(byte[] sent, byte[] read) throws BrokenRuleException {
+    private static void expectEqual(byte[] sent, byte[] read) throws ProtocolViolationException {
         if (!RaftMessage.describe(sent).equals(RaftMessage.describe(read))) {
-            throw new BrokenRuleException(
-                    "sent " + RaftMessage.describe(sent) + ", and the peer read " + RaftMessage.describe(read));
+            throw new ProtocolViolationException(
+                    "sent " + RaftMessage.describe(sent) + ", but the peer received " + RaftMessage.describe(read));
         }
     }
 }

@@ -20,46 +20,46 @@ final class Snapshots {
     private Snapshots() {}
 
     /** Builds the part of the request body that precedes the snapshot data. */
-    private interface Opening extends Function<Subject, byte[]> {}
+    private interface BodyPrefix extends Function<Subject, byte[]> {}
 
     static List<Case> all() {
-        String lengths = "The body begins with the length of the message.";
-        String rules = "Only a MsgSnap from the sender to this member is taken.";
+        String lengths = "The body starts with the message length.";
+        String rules = "Only a MsgSnap from the sender to this member is accepted.";
         return List.of(
                 Case.of(
                         "snapshot.data",
                         Section.SNAPSHOTS,
-                        "204 says that snapshot data is stored, and that Raft has taken the message.",
-                        "a MsgSnap and snapshot data of 100,000 bytes",
-                        "204, and Raft gets the MsgSnap",
-                        subject -> taken(subject, SNAPSHOT_DATA)),
+                        "204 means that the snapshot data is stored and Raft accepted the message.",
+                        "a MsgSnap with 100,000 bytes of data",
+                        "204; the MsgSnap is delivered",
+                        subject -> delivered(subject, SNAPSHOT_DATA)),
                 Case.of(
                         "snapshot.empty-data",
                         Section.SNAPSHOTS,
-                        "Snapshot data goes to the end of the body.",
-                        "a MsgSnap and snapshot data of 0 bytes",
-                        "204, and Raft gets the MsgSnap",
-                        subject -> taken(subject, Checks.NOTHING)),
+                        "Snapshot data extends to the end of the body.",
+                        "a MsgSnap with no data",
+                        "204; the MsgSnap is delivered",
+                        subject -> delivered(subject, Checks.EMPTY)),
                 Case.of(
                         "snapshot.cut",
                         Section.SNAPSHOTS,
-                        "A chunked body without its last chunk is not complete.",
-                        "a MsgSnap and snapshot data without the last chunk, and the end of the connection",
-                        "Raft does not get it",
+                        "A chunked body is incomplete without its last chunk.",
+                        "a MsgSnap with data, then a disconnect before the last chunk",
+                        "the message is not delivered",
                         Snapshots::cut),
-                refused(
+                rejected(
                         "snapshot.short-message",
                         lengths,
-                        "a message that is shorter than its length",
+                        "a message shorter than its declared length",
                         subject -> Frames.join(Frames.u64(1_000_000), snap(subject))),
-                refused("snapshot.absurd-length", lengths, "a message of 2^63 bytes", subject -> Frames.u64(1L << 63)),
-                refused("snapshot.no-message", lengths, "an empty body", subject -> Checks.NOTHING),
-                refused(
+                rejected("snapshot.absurd-length", lengths, "a message of 2^63 bytes", subject -> Frames.u64(1L << 63)),
+                rejected("snapshot.no-message", lengths, "an empty body", subject -> Checks.EMPTY),
+                rejected(
                         "snapshot.corrupt",
                         lengths,
-                        "a message that is no protobuf",
+                        "a message with invalid protobuf",
                         subject -> Frames.message(new byte[] {-1, -1, -1})),
-                refused(
+                rejected(
                         "snapshot.other-type",
                         rules,
                         "a MsgHeartbeat",
@@ -83,15 +83,15 @@ final class Snapshots {
                                 "to field mismatch")));
     }
 
-    private static Case refused(String id, String rule, String sent, Opening opening) {
+    private static Case rejected(String id, String rule, String sent, BodyPrefix prefix) {
         return Case.of(
                 id,
                 Section.SNAPSHOTS,
                 rule,
                 sent,
                 "400",
-                subject -> Checks.expect(post(subject, opening.apply(subject), Checks.NOTHING), 400, ""),
-                Need.MEMBER);
+                subject -> Checks.expect(post(subject, prefix.apply(subject), Checks.EMPTY), 400, ""),
+                Precondition.MEMBER);
     }
 
     private static byte[] snap(Subject subject) {
@@ -117,10 +117,10 @@ final class Snapshots {
                 .with(Request.ENCODING, "chunked");
     }
 
-    private static Response post(Subject subject, byte[] opening, byte[] data) throws IOException {
+    private static Response post(Subject subject, byte[] prefix, byte[] data) throws IOException {
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject));
-            for (byte[] part : List.of(opening, data)) {
+            for (byte[] part : List.of(prefix, data)) {
                 // An empty chunk would terminate the body.
                 if (part.length > 0) {
                     connection.writeChunk(part);
@@ -131,17 +131,17 @@ final class Snapshots {
         }
     }
 
-    private static void taken(Subject subject, byte[] data)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void delivered(Subject subject, byte[] data)
+            throws IOException, ProtocolViolationException, InterruptedException {
         byte[] message = snap(subject);
         Checks.expect(post(subject, Frames.message(message), data), 204, "");
-        if (!subject.raft().showsMessages()) {
+        if (!subject.raft().exposesMessages()) {
             return;
         }
-        Checks.expectOnly(message, List.of(subject.nextTaken()));
+        Checks.expectOnly(message, List.of(subject.nextDelivery()));
     }
 
-    private static void cut(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void cut(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         try (HttpConnection connection = subject.connection()) {
             connection.send(request(subject));
             connection.writeChunk(Frames.join(Frames.message(snap(subject)), Arrays.copyOf(SNAPSHOT_DATA, 1_000)));

@@ -18,40 +18,40 @@ import java.util.List;
 /** Test cases for opening, keeping alive, replacing and closing streams. */
 final class Streams {
     /** Read timeout for streams in etcd's dialect. */
-    private static final Duration DEAD = Duration.ofSeconds(5);
+    private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration AT_ONCE = Duration.ofSeconds(2);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
 
     private Streams() {}
 
     static List<Case> all() {
-        String alive = "A link heartbeat keeps an idle stream alive: no byte for 5 s means that it is dead.";
-        String newest = "A newer stream of the same kind replaces the older one, which is closed.";
+        String alive = "Link heartbeats keep an idle stream alive. A stream times out after 5 s of silence.";
+        String newest = "A new stream replaces and closes an existing stream of the same kind.";
         return List.of(
                 Case.of(
                         "stream.accepted",
                         Section.ETCD_DIALECT,
-                        "The response's headers are sent at once, and say who responds.",
+                        "Response headers are sent immediately and identify the server's cluster and version.",
                         "`GET /raft/stream/msgapp/{from}`",
                         "200 with `X-Server-Version` and `X-Etcd-Cluster-ID`",
                         Streams::accepted,
-                        Need.ETCD),
+                        Precondition.ETCD),
                 Case.of(
                         "stream.heartbeat-msgapp",
                         Section.TIMEOUTS,
                         alive,
-                        "a request for the msgapp stream, and then nothing",
-                        "a byte 0 within 5 s",
+                        "a request for the msgapp stream, then silence",
+                        "a zero byte within 5 s",
                         heartbeat(StreamKind.MSGAPP),
-                        Need.ETCD),
+                        Precondition.ETCD),
                 Case.of(
                         "stream.heartbeat-message",
                         Section.TIMEOUTS,
                         alive,
-                        "a request for the message stream, and then nothing",
+                        "a request for the message stream, then silence",
                         "a frame with a MsgHeartbeat from 0 to 0 within 5 s",
                         heartbeat(StreamKind.MESSAGE),
-                        Need.ETCD),
+                        Precondition.ETCD),
                 Case.of(
                         "stream.replaced",
                         Section.STREAMS,
@@ -59,7 +59,7 @@ final class Streams {
                         "two requests for the msgapp stream",
                         "the first stream is closed",
                         Streams::replaced,
-                        Need.ETCD),
+                        Precondition.ETCD),
                 Case.of(
                         "stream.replaced-push",
                         Section.STREAMS,
@@ -67,33 +67,33 @@ final class Streams {
                         "two `POST /raft/stream/message`",
                         "the first stream is closed, and the second one works",
                         Streams::replacedPush,
-                        Need.PUSH),
+                        Precondition.PUSH),
                 Case.of(
                         "stream.silent",
                         Section.TIMEOUTS,
                         alive,
-                        "an open stream, and then nothing",
-                        "it is closed within 8 s",
+                        "an open stream, then silence",
+                        "the stream is closed within 8 s",
                         Streams::silent),
                 Case.of(
                         "stream.bytewise",
                         Section.LIMITS,
-                        "TCP may cut a stream anywhere.",
-                        "a message on the message stream, each byte in a chunk of its own",
-                        "Raft gets it",
+                        "TCP may split a stream at any byte.",
+                        "a message on the message stream, one byte per chunk",
+                        "the message is delivered",
                         Streams::bytewise));
     }
 
-    private static void accepted(Subject subject) throws IOException, BrokenRuleException {
+    private static void accepted(Subject subject) throws IOException, ProtocolViolationException {
         try (HttpConnection connection = subject.connection()) {
-            connection.within(subject.limit(AT_ONCE));
+            connection.setReadTimeout(subject.limit(RESPONSE_TIMEOUT));
             connection.send(subject.pullAsOther(StreamKind.MSGAPP));
             Headers headers = connection.readHeaders();
             String cluster = Long.toHexString(subject.ids().cluster());
             if (headers.status() != 200
                     || headers.field("x-server-version").isEmpty()
                     || !headers.field("x-etcd-cluster-id").equals(cluster)) {
-                throw new BrokenRuleException(headers.toString());
+                throw new ProtocolViolationException(headers.toString());
             }
         }
     }
@@ -104,26 +104,27 @@ final class Streams {
                 connection.send(subject.pullAsOther(kind));
                 Headers headers = connection.readHeaders();
                 if (headers.status() != 200) {
-                    throw new BrokenRuleException(headers.start());
+                    throw new ProtocolViolationException(headers.start());
                 }
-                connection.within(subject.limit(DEAD));
+                connection.setReadTimeout(subject.limit(SILENCE_TIMEOUT));
                 InputStream body = connection.body(headers);
                 // Other messages, such as vote requests, may precede the link heartbeat.
                 long start = System.nanoTime();
                 dev.rafthttp.conformance.wire.FrameReader frames = new dev.rafthttp.conformance.wire.FrameReader(
                         body, kind, subject.ids().member(), subject.ids().other());
                 while (frames.next().length > 0) {
-                    if (System.nanoTime() - start > 2 * subject.limit(DEAD).toNanos()) {
-                        throw new BrokenRuleException("other messages, and no link heartbeat");
+                    if (System.nanoTime() - start
+                            > 2 * subject.limit(SILENCE_TIMEOUT).toNanos()) {
+                        throw new ProtocolViolationException("received other messages but no link heartbeat");
                     }
                 }
-            } catch (SocketTimeoutException silence) {
-                throw new BrokenRuleException("no byte within " + DEAD.toSeconds() + " s");
+            } catch (SocketTimeoutException e) {
+                throw new ProtocolViolationException("no data received within " + SILENCE_TIMEOUT.toSeconds() + " s");
             }
         };
     }
 
-    private static void replaced(Subject subject) throws IOException, BrokenRuleException {
+    private static void replaced(Subject subject) throws IOException, ProtocolViolationException {
         try (HttpConnection older = subject.connection();
                 HttpConnection newer = subject.connection()) {
             older.send(subject.pullAsOther(StreamKind.MSGAPP));
@@ -133,55 +134,58 @@ final class Streams {
             newer.send(subject.pullAsOther(StreamKind.MSGAPP));
             Headers response = newer.readHeaders();
             if (response.status() != 200) {
-                throw new BrokenRuleException("the second request got the response " + response.start());
+                throw new ProtocolViolationException("second stream request failed: " + response.start());
             }
-            older.within(subject.limit(AT_ONCE));
-            expectEnd(body, subject.limit(DEAD));
+            older.setReadTimeout(subject.limit(RESPONSE_TIMEOUT));
+            expectClosed(body, subject.limit(SILENCE_TIMEOUT));
         }
     }
 
-    private static void expectEnd(InputStream body, Duration limit) throws IOException, BrokenRuleException {
+    private static void expectClosed(InputStream body, Duration limit) throws IOException, ProtocolViolationException {
         long start = System.nanoTime();
         try {
             // Skip link heartbeats that were already in flight.
             while (body.read() >= 0) {
                 if (System.nanoTime() - start > limit.toNanos()) {
-                    throw new BrokenRuleException("the first stream went on");
+                    throw new ProtocolViolationException("replaced stream is still sending data");
                 }
             }
-        } catch (EOFException | SocketException cut) {
+        } catch (EOFException | SocketException expected) {
             return;
-        } catch (SocketTimeoutException goesOn) {
-            throw new BrokenRuleException("the first stream stayed open for " + AT_ONCE.toSeconds() + " s");
+        } catch (SocketTimeoutException e) {
+            throw new ProtocolViolationException(
+                    "replaced stream was not closed within " + RESPONSE_TIMEOUT.toSeconds() + " s");
         }
     }
 
-    private static void replacedPush(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void replacedPush(Subject subject)
+            throws IOException, ProtocolViolationException, InterruptedException {
         try (Feed older = subject.feed(StreamKind.MESSAGE);
                 Feed newer = subject.feed(StreamKind.MESSAGE)) {
-            if (!older.endsWithin(subject.limit(AT_ONCE))) {
-                throw new BrokenRuleException("the first stream stayed open for " + AT_ONCE.toSeconds() + " s");
+            if (!older.endsWithin(subject.limit(RESPONSE_TIMEOUT))) {
+                throw new ProtocolViolationException(
+                        "replaced stream was not closed within " + RESPONSE_TIMEOUT.toSeconds() + " s");
             }
             Checks.expectNothingBefore(subject, newer, StreamKind.MESSAGE);
         }
     }
 
-    private static void silent(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void silent(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         try (Feed feed = subject.feed(StreamKind.MSGAPP)) {
-            if (!feed.endsWithin(subject.limit(DEAD.plusSeconds(3)))) {
-                throw new BrokenRuleException("it stayed open for 8 s");
+            if (!feed.endsWithin(subject.limit(SILENCE_TIMEOUT.plusSeconds(3)))) {
+                throw new ProtocolViolationException("silent stream was not closed within 8 s");
             }
         }
     }
 
-    private static void bytewise(Subject subject) throws IOException, BrokenRuleException, InterruptedException {
+    private static void bytewise(Subject subject) throws IOException, ProtocolViolationException, InterruptedException {
         try (Feed feed = subject.feed(StreamKind.MESSAGE)) {
             long mark = subject.nextMark();
             byte[] frame = Checks.marked(subject, StreamKind.MESSAGE, mark);
             for (int i = 0; i < frame.length; i++) {
                 feed.write(Arrays.copyOfRange(frame, i, i + 1));
             }
-            subject.takenBefore(mark, feed);
+            subject.awaitDelivery(mark, feed);
         }
     }
 }

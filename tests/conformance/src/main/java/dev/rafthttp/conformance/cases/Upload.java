@@ -23,7 +23,7 @@ final class Upload implements AutoCloseable {
     /** The part size that every receiver must accept. */
     static final int PART = 16_384;
 
-    private static final Duration AT_WORK = Duration.ofSeconds(10);
+    private static final Duration PROCESSING_TIMEOUT = Duration.ofSeconds(10);
 
     final Subject subject;
 
@@ -31,8 +31,8 @@ final class Upload implements AutoCloseable {
     final long term;
 
     private final byte[] data = new byte[2 * PART + 1_000];
-    private byte[] message = Checks.NOTHING;
-    private byte[] content = Checks.NOTHING;
+    private byte[] message = Checks.EMPTY;
+    private byte[] content = Checks.EMPTY;
     private String location = "";
 
     Upload(Subject subject) {
@@ -68,32 +68,33 @@ final class Upload implements AutoCloseable {
     }
 
     /** Sends an offer with {@code Upload-Length} and asserts that the receiver reports {@code stored} bytes. */
-    Response begin(int stored) throws IOException, BrokenRuleException {
+    Response begin(int stored) throws IOException, ProtocolViolationException {
         return begin(offer().with("Upload-Length", Integer.toString(content.length)), stored);
     }
 
-    Response begin(Request offer, int stored) throws IOException, BrokenRuleException {
+    Response begin(Request offer, int stored) throws IOException, ProtocolViolationException {
         Response response = offered(offer);
         Checks.expect(response, 201, "");
         String url = response.headers().field("location");
         if (!url.matches(".*" + PATH + "/[A-Za-z0-9-]{1,64}") || (!location.isEmpty() && url.endsWith(location))) {
-            throw new BrokenRuleException("`Location: " + url + "`, which has no new ID");
+            throw new ProtocolViolationException("`Location: " + url + "` does not contain a new upload ID");
         }
         location = url.substring(url.lastIndexOf(PATH));
         String offset = response.headers().field("upload-offset");
         String digest = response.headers().field("x-rafthttp-stored-digest");
         if (!offset.equals(Integer.toString(stored)) || !digest.contains(sha256(bytes(0, stored)))) {
-            throw new BrokenRuleException("offset " + offset + " and `" + digest + "` after " + stored + " bytes");
+            throw new ProtocolViolationException(
+                    "unexpected offset " + offset + " or digest `" + digest + "` after " + stored + " bytes");
         }
         return response;
     }
 
     /** Sends an offer and returns the response. Skips the case if uploads are not supported. */
-    Response offered(Request offer) throws IOException, BrokenRuleException {
-        Response response = untilDone(offer);
+    Response offered(Request offer) throws IOException, ProtocolViolationException {
+        Response response = pollUntilDone(offer);
         if (List.of(404, 405, 501).contains(response.status())
                 && !response.text().matches("(?s)(error sender|invalid from).*")) {
-            throw new NotOfferedException("uploads");
+            throw new UnsupportedFeatureException("uploads");
         }
         return response;
     }
@@ -108,17 +109,17 @@ final class Upload implements AutoCloseable {
     }
 
     /** Starts the upload and returns the maximum part size. Skips the case if compressed parts are not supported. */
-    int beginWithZstd() throws IOException, BrokenRuleException {
+    int beginWithZstd() throws IOException, ProtocolViolationException {
         Headers accepted = begin(offer(), 0).headers();
         if (!accepted.field("accept-encoding").toLowerCase(Locale.ROOT).contains("zstd")) {
-            throw new NotOfferedException("compressed parts");
+            throw new UnsupportedFeatureException("compressed parts");
         }
         return Integer.parseInt(accepted.field("upload-limit").replaceAll(".*max-append-size=(\\d+).*", "$1"));
     }
 
     Response sendCompressed(int offset, byte[] bytes) throws IOException {
         byte[] body = Zstd.compress(bytes, 1);
-        return subject.ask(part(offset, body).with("Content-Encoding", "zstd"), body);
+        return subject.exchange(part(offset, body).with("Content-Encoding", "zstd"), body);
     }
 
     byte[] body(int offset) {
@@ -126,11 +127,11 @@ final class Upload implements AutoCloseable {
     }
 
     Response send(int offset) throws IOException {
-        return subject.ask(part(offset), body(offset));
+        return subject.exchange(part(offset), body(offset));
     }
 
     /** Sends all parts, starting at the given offset. */
-    void sendFrom(int from) throws IOException, BrokenRuleException {
+    void sendFrom(int from) throws IOException, ProtocolViolationException {
         for (int offset = from; offset < content.length; offset += PART) {
             Checks.expect(send(offset), 204, "");
         }
@@ -141,28 +142,29 @@ final class Upload implements AutoCloseable {
     }
 
     /** Sends the remaining parts, completes the upload, and asserts that the message is delivered. */
-    void finishFrom(int from) throws IOException, BrokenRuleException, InterruptedException {
+    void finishFrom(int from) throws IOException, ProtocolViolationException, InterruptedException {
         sendFrom(from);
-        Checks.expect(untilDone(completion()), 204, "");
-        if (!subject.raft().showsMessages()) {
+        Checks.expect(pollUntilDone(completion()), 204, "");
+        if (!subject.raft().exposesMessages()) {
             return;
         }
-        Checks.expectOnly(message, List.of(subject.nextTaken()));
+        Checks.expectOnly(message, List.of(subject.nextDelivery()));
     }
 
-    Response cancel() throws IOException, BrokenRuleException {
-        return untilDone(subject.request("DELETE", location));
+    Response cancel() throws IOException, ProtocolViolationException {
+        return pollUntilDone(subject.request("DELETE", location));
     }
 
     /** Repeats a bodiless request until the status is no longer 202. */
-    Response untilDone(Request request) throws IOException, BrokenRuleException {
+    Response pollUntilDone(Request request) throws IOException, ProtocolViolationException {
         long start = System.nanoTime();
-        Response response = subject.ask(request, Checks.NOTHING);
+        Response response = subject.exchange(request, Checks.EMPTY);
         while (response.status() == 202) {
-            if (System.nanoTime() - start > subject.limit(AT_WORK).toNanos()) {
-                throw new BrokenRuleException("202 for " + AT_WORK.toSeconds() + " s");
+            if (System.nanoTime() - start > subject.limit(PROCESSING_TIMEOUT).toNanos()) {
+                throw new ProtocolViolationException(
+                        "request still returned 202 after " + PROCESSING_TIMEOUT.toSeconds() + " s");
             }
-            response = subject.ask(request, Checks.NOTHING);
+            response = subject.exchange(request, Checks.EMPTY);
         }
         return response;
     }
@@ -182,7 +184,7 @@ final class Upload implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException, BrokenRuleException {
+    public void close() throws IOException, ProtocolViolationException {
         if (!location.isEmpty()) {
             cancel();
         }

@@ -13,34 +13,39 @@ import java.util.regex.Pattern;
 
 /** Test cases for resumable snapshot uploads. */
 final class Uploads {
-    private static final String TAKEN = "204, and Raft gets the MsgSnap";
+    private static final String DELIVERED = "204; the MsgSnap is delivered";
     private static final Pattern LIMIT = Pattern.compile("max-append-size=(\\d{1,15})");
 
     private Uploads() {}
 
     private interface Script {
-        void run(Upload upload) throws IOException, BrokenRuleException, InterruptedException;
+        void run(Upload upload) throws IOException, ProtocolViolationException, InterruptedException;
     }
 
     static List<Case> all() {
-        String offers = "An offer is checked before anything is stored.";
+        String offers = "An offer is validated before anything is stored.";
         String inOrder = "Each byte is appended once, in order.";
-        String intact = "A part is stored only if it is whole and matches its checksum.";
-        String messages = "The message is a MsgSnap to this member, of the snapshot that was offered.";
+        String intact = "A part is stored only if it is complete and matches its checksum.";
+        String messages = "The message must be a MsgSnap to this member for the offered snapshot.";
         return List.of(
                 of(
                         "whole",
-                        "204 to the completion says that the data is stored, and that Raft has taken the message.",
+                        "A 204 for the completion means that the data is stored and Raft accepted the message.",
                         "an offer, three parts and the completion",
-                        TAKEN,
+                        DELIVERED,
                         upload -> {
                             upload.begin(0);
                             upload.finishFrom(0);
                         }),
-                of("unknown-length", "`Upload-Length` is optional.", "the same without a length", TAKEN, upload -> {
-                    upload.begin(upload.offer(), 0);
-                    upload.finishFrom(0);
-                }),
+                of(
+                        "unknown-length",
+                        "`Upload-Length` is optional.",
+                        "an upload without `Upload-Length`",
+                        DELIVERED,
+                        upload -> {
+                            upload.begin(upload.offer(), 0);
+                            upload.finishFrom(0);
+                        }),
                 of(
                         "invalid-offer",
                         offers,
@@ -49,7 +54,7 @@ final class Uploads {
                         upload -> Checks.expect(
                                 upload.offered(upload.offer().without("X-Rafthttp-Snapshot")), 400, "invalid upload")),
                 of(
-                        "other-addressee",
+                        "other-recipient",
                         offers,
                         "an offer with the ID of another member in `X-Raft-To`",
                         "412 `to field mismatch`",
@@ -68,9 +73,9 @@ final class Uploads {
                                 "not enough space for the snapshot")),
                 of(
                         "resumed",
-                        "An offer tells the stored bytes and their digest, and ends the earlier ID.",
+                        "The response to an offer reports the stored length and digest and invalidates the previous upload ID.",
                         "a part, a new offer, a part to the old ID, and the rest with a message of a later term",
-                        "404 `no such upload` to the old ID; " + TAKEN,
+                        "404 `no such upload` for the old ID; " + DELIVERED,
                         Uploads::resumed),
                 of(
                         "other-sender",
@@ -80,7 +85,7 @@ final class Uploads {
                         upload -> {
                             upload.begin(0);
                             Checks.expect(
-                                    upload.subject.ask(
+                                    upload.subject.exchange(
                                             upload.part(0).with(Request.FROM, other(upload)), upload.body(0)),
                                     404,
                                     "no such upload");
@@ -89,13 +94,13 @@ final class Uploads {
                         "overtaken",
                         inOrder,
                         "the second part, and then the first on another connection",
-                        TAKEN,
+                        DELIVERED,
                         Uploads::overtaken),
                 of(
                         "repeated-part",
                         inOrder,
                         "the first part twice, and the rest",
-                        "409 `offset mismatch`; " + TAKEN,
+                        "409 `offset mismatch`; " + DELIVERED,
                         upload -> {
                             beginWithPart(upload);
                             Checks.expect(upload.send(0), 409, "offset mismatch");
@@ -104,41 +109,41 @@ final class Uploads {
                 of(
                         "damaged-part",
                         intact,
-                        "a part with one wrong bit, and then all parts",
-                        "400 `checksum mismatch`; " + TAKEN,
+                        "a part with a flipped bit, then all parts",
+                        "400 `checksum mismatch`; " + DELIVERED,
                         Uploads::damaged),
                 of(
                         "cut-part",
                         intact,
-                        "half of a part, the end of the connection, and a new offer",
-                        "the offset is that of the part",
+                        "half of a part, a disconnect, then a new offer",
+                        "the offset is the start of the truncated part",
                         Uploads::cut),
                 of(
                         "long-part",
-                        "A part has at most `max-append-size` bytes, which is 16,384 or more.",
-                        "the headers of a part of one byte more",
-                        "413 at once",
+                        "A part is at most `max-append-size` bytes, which must be at least 16,384.",
+                        "the headers of a part that exceeds the limit by one byte",
+                        "413 before the body is sent",
                         Uploads::tooLong),
                 of(
                         "early-completion",
-                        "The completion names the length of the stored content.",
+                        "The completion's offset must equal the stored length.",
                         "the completion after the first part",
                         "409 `offset mismatch`",
                         upload -> {
                             beginWithPart(upload);
-                            refusedAtEnd(upload, upload.completion(), 409, "offset mismatch");
+                            expectCompletionRejected(upload, upload.completion(), 409, "offset mismatch");
                         }),
                 of(
                         "wrong-digest",
-                        "Content that does not match its digest is deleted, and Raft does not hear of it.",
-                        "a completion with another digest, and a new offer",
+                        "Content that does not match its digest is deleted and not delivered.",
+                        "a completion with a wrong digest, then a new offer",
                         "400 `digest mismatch`, and offset 0",
                         Uploads::wrongDigest),
                 of(
                         "repeated-completion",
-                        "The completion can be repeated.",
+                        "The completion request is idempotent.",
                         "the completion twice",
-                        "204 twice, and Raft gets the MsgSnap once",
+                        "204 twice; the MsgSnap is delivered once",
                         Uploads::repeated),
                 of(
                         "other-to",
@@ -150,12 +155,12 @@ final class Uploads {
                 of(
                         "other-snapshot",
                         messages,
-                        "a MsgSnap whose snapshot has another term",
+                        "a MsgSnap with a different snapshot term",
                         "400 `invalid upload`",
                         upload -> wrongMessage(
                                 upload, upload.subject.ids().member(), upload.term + 1, 400, "invalid upload")),
                 of(
-                        "cancelled",
+                        "canceled",
                         "A cancellation deletes the stored bytes.",
                         "a part, `DELETE`, and a new offer",
                         "204, and offset 0",
@@ -166,9 +171,9 @@ final class Uploads {
                         }),
                 of(
                         "zstd",
-                        "Each part is compressed by itself, or not at all. Offsets count the content.",
+                        "Each part is optionally and independently compressed. Offsets refer to uncompressed content.",
                         "a compressed part, a new offer, another compressed part, and a plain one",
-                        TAKEN,
+                        DELIVERED,
                         upload -> {
                             upload.beginWithZstd();
                             Checks.expect(upload.sendCompressed(0, upload.body(0)), 204, "");
@@ -178,7 +183,7 @@ final class Uploads {
                         }),
                 of(
                         "zstd-bomb",
-                        "The limit of a part also holds for what it decompresses to.",
+                        "The part size limit also applies after decompression.",
                         "a part that decompresses to one byte more than `max-append-size`",
                         "400 `invalid upload`",
                         upload -> Checks.expect(
@@ -199,28 +204,28 @@ final class Uploads {
                         script.run(upload);
                     }
                 },
-                Need.PUSH);
+                Precondition.PUSH);
     }
 
     private static String other(Upload upload) {
         return Long.toHexString(upload.subject.ids().other());
     }
 
-    private static void beginWithPart(Upload upload) throws IOException, BrokenRuleException {
+    private static void beginWithPart(Upload upload) throws IOException, ProtocolViolationException {
         upload.begin(0);
         Checks.expect(upload.send(0), 204, "");
     }
 
-    private static void resumed(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
+    private static void resumed(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
         beginWithPart(upload);
         Request late = upload.part(PART);
         upload.useMessage(upload.subject.ids().member(), upload.term);
         upload.begin(PART);
-        Checks.expect(upload.subject.ask(late, upload.body(PART)), 404, "no such upload");
+        Checks.expect(upload.subject.exchange(late, upload.body(PART)), 404, "no such upload");
         upload.finishFrom(PART);
     }
 
-    private static void overtaken(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
+    private static void overtaken(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
         upload.begin(0);
         try (HttpConnection second = upload.subject.connection()) {
             second.send(upload.part(PART));
@@ -231,15 +236,15 @@ final class Uploads {
         upload.finishFrom(2 * PART);
     }
 
-    private static void damaged(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
+    private static void damaged(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
         upload.begin(0);
         byte[] body = upload.body(0);
         body[PART / 2] ^= 1;
-        Checks.expect(upload.subject.ask(upload.part(0), body), 400, "checksum mismatch");
+        Checks.expect(upload.subject.exchange(upload.part(0), body), 400, "checksum mismatch");
         upload.finishFrom(0);
     }
 
-    private static void cut(Upload upload) throws IOException, BrokenRuleException {
+    private static void cut(Upload upload) throws IOException, ProtocolViolationException {
         beginWithPart(upload);
         try (HttpConnection connection = upload.subject.connection()) {
             connection.send(upload.part(PART));
@@ -248,44 +253,45 @@ final class Uploads {
         upload.begin(PART);
     }
 
-    private static void tooLong(Upload upload) throws IOException, BrokenRuleException {
+    private static void tooLong(Upload upload) throws IOException, ProtocolViolationException {
         String header = upload.begin(upload.offer(), 0).headers().field("upload-limit");
         Matcher found = LIMIT.matcher(header);
         long limit = found.find() ? Long.parseLong(found.group(1)) : 0;
         if (limit < PART) {
-            throw new BrokenRuleException("`Upload-Limit: " + header + "`");
+            throw new ProtocolViolationException("missing or too small part size in `Upload-Limit: " + header + "`");
         }
         Request part = upload.part(0).with(Request.LENGTH, Long.toString(limit + 1));
-        Checks.expect(upload.subject.ask(part, Checks.NOTHING), 413, "");
+        Checks.expect(upload.subject.exchange(part, Checks.EMPTY), 413, "");
     }
 
-    private static void refusedAtEnd(Upload upload, Request completion, int status, String words)
-            throws IOException, BrokenRuleException, InterruptedException {
-        Response response = upload.untilDone(completion);
-        Checks.expect(response, status, words);
+    private static void expectCompletionRejected(Upload upload, Request completion, int status, String bodyPrefix)
+            throws IOException, ProtocolViolationException, InterruptedException {
+        Response response = upload.pollUntilDone(completion);
+        Checks.expect(response, status, bodyPrefix);
         Checks.expectNewStream(upload.subject, StreamKind.MESSAGE);
     }
 
-    private static void wrongDigest(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
+    private static void wrongDigest(Upload upload)
+            throws IOException, ProtocolViolationException, InterruptedException {
         upload.begin(0);
         upload.sendFrom(0);
-        Request completion = upload.completion().with("Repr-Digest", Upload.sha256(Checks.NOTHING));
-        refusedAtEnd(upload, completion, 400, "digest mismatch");
+        Request completion = upload.completion().with("Repr-Digest", Upload.sha256(Checks.EMPTY));
+        expectCompletionRejected(upload, completion, 400, "digest mismatch");
         upload.begin(0);
     }
 
-    private static void repeated(Upload upload) throws IOException, BrokenRuleException, InterruptedException {
+    private static void repeated(Upload upload) throws IOException, ProtocolViolationException, InterruptedException {
         upload.begin(0);
         upload.finishFrom(0);
-        Checks.expect(upload.untilDone(upload.completion()), 204, "");
+        Checks.expect(upload.pollUntilDone(upload.completion()), 204, "");
         Checks.expectNewStream(upload.subject, StreamKind.MESSAGE);
     }
 
-    private static void wrongMessage(Upload upload, long to, long snapshotTerm, int status, String words)
-            throws IOException, BrokenRuleException, InterruptedException {
+    private static void wrongMessage(Upload upload, long to, long snapshotTerm, int status, String bodyPrefix)
+            throws IOException, ProtocolViolationException, InterruptedException {
         upload.useMessage(to, snapshotTerm);
         upload.begin(0);
         upload.sendFrom(0);
-        refusedAtEnd(upload, upload.completion(), status, words);
+        expectCompletionRejected(upload, upload.completion(), status, bodyPrefix);
     }
 }

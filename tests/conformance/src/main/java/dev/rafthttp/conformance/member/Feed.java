@@ -40,7 +40,7 @@ public abstract class Feed implements AutoCloseable {
         try {
             read(limit);
             return false;
-        } catch (SocketTimeoutException goesOn) {
+        } catch (SocketTimeoutException e) {
             return false;
         } catch (EOFException | SocketException ended) {
             return true;

@@ -38,8 +38,8 @@ public final class Fixture {
      */
     public Fixture(List<String> template) {
         this.template = List.copyOf(template);
-        this.isRelay = names("targets");
-        this.ids = names("member") ? Ids.CAPTURED : Ids.derived(TOKEN, url(port), peerUrl(), otherUrl());
+        this.isRelay = usesPlaceholder("targets");
+        this.ids = usesPlaceholder("member") ? Ids.CAPTURED : Ids.derived(TOKEN, url(port), peerUrl(), otherUrl());
         this.values = Map.ofEntries(
                 Map.entry("port", Integer.toString(port)),
                 Map.entry("url", url(port)),
@@ -58,28 +58,28 @@ public final class Fixture {
         command(Path.of("."));
     }
 
-    private boolean names(String placeholder) {
+    private boolean usesPlaceholder(String placeholder) {
         return template.stream().anyMatch(word -> word.contains("{" + placeholder + "}"));
     }
 
     /**
      * Returns the command line with all placeholders resolved.
      *
-     * @param folder an empty data directory
+     * @param directory an empty data directory
      */
-    List<String> command(Path folder) {
+    List<String> command(Path directory) {
         return template.stream()
                 .map(word -> PLACEHOLDER
                         .matcher(word)
-                        .replaceAll(found -> Matcher.quoteReplacement(value(found.group(1), folder))))
+                        .replaceAll(found -> Matcher.quoteReplacement(value(found.group(1), directory))))
                 .toList();
     }
 
-    private String value(String placeholder, Path folder) {
-        String value = placeholder.equals("dir") ? folder.toString() : values.get(placeholder);
+    private String value(String placeholder, Path directory) {
+        String value = placeholder.equals("dir") ? directory.toString() : values.get(placeholder);
         if (value == null) {
             throw new IllegalArgumentException(
-                    "{" + placeholder + "} is not a placeholder: see docs/reference/conformance.md");
+                    "unknown placeholder {" + placeholder + "}; see docs/reference/conformance.md");
         }
         return value;
     }
@@ -112,7 +112,7 @@ public final class Fixture {
 
     /** Returns whether the implementation is a sidecar, in which case the suite simulates its node. */
     boolean hasNode() {
-        return names("node-url");
+        return usesPlaceholder("node-url");
     }
 
     /** Returns the port on which the implementation listens for peers. */

@@ -13,32 +13,32 @@ import java.util.function.Consumer;
 
 /** Simulates a sidecar's node. Receives complete messages from {@code GET /v1/messages} and can send messages. */
 public final class NodeRaft implements Raft {
-    private static final Duration START = Duration.ofMinutes(1);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
     private final int port;
     private final long other;
-    private final Consumer<Taken> taken;
-    private final Tail tail;
+    private final Consumer<Delivery> delivered;
+    private final StreamFollower follower;
 
     /** Held while the node is paused. */
     private final Semaphore reading = new Semaphore(1);
 
-    NodeRaft(int port, long other, Consumer<Taken> taken) throws IOException, InterruptedException {
+    NodeRaft(int port, long other, Consumer<Delivery> delivered) throws IOException, InterruptedException {
         this.port = port;
         this.other = other;
-        this.taken = taken;
-        this.tail = new Tail(
+        this.delivered = delivered;
+        this.follower = new StreamFollower(
                 port,
                 new Request("GET", "/v1/messages"),
                 body -> new FrameReader(body, StreamKind.MESSAGE, 0, 0),
                 this::receive);
-        tail.awaitAttached(START);
+        follower.awaitAttached(START_TIMEOUT);
     }
 
     private void receive(byte[] message) {
         reading.acquireUninterruptibly();
         reading.release();
-        taken.accept(Taken.message(message));
+        delivered.accept(Delivery.message(message));
     }
 
     /** Stops reading, which forces the implementation to apply backpressure. */
@@ -53,17 +53,17 @@ public final class NodeRaft implements Raft {
     /** Submits a message for the implementation to send. */
     public void send(byte[] message) throws IOException {
         byte[] frame = Frames.message(message);
-        Response response = ask(
+        Response response = exchange(
                 new Request("POST", "/v1/messages")
                         .with("Content-Type", "application/octet-stream")
                         .with(Request.LENGTH, Integer.toString(frame.length)),
                 frame);
         if (response.status() != 200) {
-            throw new IOException("the node's message was refused: " + response);
+            throw new IOException("sidecar rejected the node's message: " + response);
         }
     }
 
-    private Response ask(Request request, byte[] body) throws IOException {
+    private Response exchange(Request request, byte[] body) throws IOException {
         try (HttpConnection connection = HttpConnection.to(port)) {
             connection.send(request);
             connection.write(body);
@@ -72,7 +72,7 @@ public final class NodeRaft implements Raft {
     }
 
     @Override
-    public boolean showsMessages() {
+    public boolean exposesMessages() {
         return true;
     }
 
@@ -83,14 +83,14 @@ public final class NodeRaft implements Raft {
 
     @Override
     public void removeOther(long term) throws IOException {
-        Response response = ask(new Request("DELETE", "/v1/peers/" + Long.toHexString(other)), new byte[0]);
+        Response response = exchange(new Request("DELETE", "/v1/peers/" + Long.toHexString(other)), new byte[0]);
         if (response.status() != 204) {
-            throw new IOException("the member was not removed: " + response);
+            throw new IOException("failed to remove member: " + response);
         }
     }
 
     @Override
     public void close() throws IOException {
-        tail.close();
+        follower.close();
     }
 }

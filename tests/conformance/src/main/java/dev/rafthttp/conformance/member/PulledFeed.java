@@ -8,13 +8,13 @@ import java.time.Duration;
 
 /**
  * A stream in etcd's dialect, written as the response to the implementation's {@code GET}. The connection thread sends
- * link heartbeats until a case claims the stream. {@code isTaken} is guarded by {@code this}.
+ * link heartbeats until a case claims the stream. {@code isClaimed} is guarded by {@code this}.
  */
 final class PulledFeed extends Feed {
     private static final Duration PAUSE = Duration.ofMillis(600);
 
     private final Headers request;
-    private boolean isTaken;
+    private boolean isClaimed;
 
     PulledFeed(HttpConnection connection, StreamKind kind, Headers request) {
         super(connection, kind);
@@ -22,16 +22,16 @@ final class PulledFeed extends Feed {
     }
 
     /** Sends link heartbeats until the stream is claimed. Throws if the implementation closes the stream. */
-    synchronized void awaitTaken() throws IOException, InterruptedException {
-        while (!isTaken) {
+    synchronized void awaitClaimed() throws IOException, InterruptedException {
+        while (!isClaimed) {
             keepAlive();
             wait(PAUSE.toMillis());
         }
     }
 
     /** Claims the stream for the caller. Returns false if the implementation has already closed it. */
-    synchronized boolean take() throws IOException {
-        isTaken = true;
+    synchronized boolean claim() throws IOException {
+        isClaimed = true;
         notifyAll();
         return !endsWithin(Duration.ofMillis(1));
     }
@@ -43,8 +43,8 @@ final class PulledFeed extends Feed {
 
     @Override
     void read(Duration limit) throws IOException {
-        connection.within(limit);
+        connection.setReadTimeout(limit);
         Headers more = connection.readHeaders();
-        throw new IOException("a second request came on a stream: " + more.start());
+        throw new IOException("unexpected request on a stream connection: " + more.start());
     }
 }

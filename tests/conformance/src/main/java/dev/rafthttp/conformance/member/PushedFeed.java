@@ -22,7 +22,7 @@ public final class PushedFeed extends Feed {
         Headers accepted = proceed.status() == 100 ? connection.readHeaders() : proceed;
         if (proceed.status() != 100 || accepted.status() != 200) {
             connection.close();
-            throw new IOException("the stream was refused with " + accepted.start());
+            throw new IOException("stream request rejected: " + accepted.start());
         }
         this.response = accepted;
         this.acknowledgements = new DataInputStream(connection.body(accepted));
@@ -36,19 +36,19 @@ public final class PushedFeed extends Feed {
     /** Sends the last chunk and returns the remaining response body. */
     public byte[] end(Duration limit) throws IOException {
         connection.endChunks();
-        connection.within(limit);
+        connection.setReadTimeout(limit);
         return acknowledgements.readAllBytes();
     }
 
     /** Reads the next 64-bit value of the response. Without extensions, this is the delivered message count. */
     public long acknowledged(Duration limit) throws IOException {
-        connection.within(limit);
+        connection.setReadTimeout(limit);
         return acknowledgements.readLong();
     }
 
     /** Reads an acknowledgement of the given size. */
     public ByteBuffer acknowledgement(int bytes, Duration limit) throws IOException {
-        connection.within(limit);
+        connection.setReadTimeout(limit);
         byte[] next = new byte[bytes];
         acknowledgements.readFully(next);
         return ByteBuffer.wrap(next);
@@ -57,8 +57,8 @@ public final class PushedFeed extends Feed {
     @Override
     void read(Duration limit) throws IOException {
         long end = System.nanoTime() + limit.toNanos();
-        for (long left = limit.toNanos(); left > 0; left = end - System.nanoTime()) {
-            acknowledged(Duration.ofNanos(left));
+        for (long remaining = limit.toNanos(); remaining > 0; remaining = end - System.nanoTime()) {
+            acknowledged(Duration.ofNanos(remaining));
         }
     }
 }

@@ -5,7 +5,7 @@ import java.io.IOException;
 /** Observes the messages that the implementation delivers to Raft. */
 public interface Raft extends AutoCloseable {
     /** Returns true if complete messages are observable, or false if only their marks are. */
-    boolean showsMessages();
+    boolean exposesMessages();
 
     /**
      * Permanently removes the third member from the cluster.

@@ -12,40 +12,40 @@ import java.util.function.Function;
 
 /** Simulates the member behind a relay. Receives complete messages by dialing the relay's streams. */
 final class RelayedRaft implements Raft {
-    private static final Duration START = Duration.ofMinutes(1);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
-    private final Consumer<Taken> taken;
-    private final List<Tail> tails = new ArrayList<>();
+    private final Consumer<Delivery> delivered;
+    private final List<StreamFollower> followers = new ArrayList<>();
 
     /**
      * @param port the port of the relay's member proxy for the peer
      * @param request builds the member's request for a stream from the peer
      */
-    RelayedRaft(int port, Function<StreamKind, Request> request, Ids ids, Consumer<Taken> taken)
+    RelayedRaft(int port, Function<StreamKind, Request> request, Ids ids, Consumer<Delivery> delivered)
             throws IOException, InterruptedException {
-        this.taken = taken;
+        this.delivered = delivered;
         for (StreamKind kind : StreamKind.values()) {
-            Tail tail = new Tail(
+            StreamFollower follower = new StreamFollower(
                     port,
                     request.apply(kind),
                     body -> new FrameReader(body, kind, ids.peer(), ids.member()),
-                    this::take);
-            tails.add(tail);
+                    this::onMessage);
+            followers.add(follower);
         }
-        for (Tail tail : tails) {
-            tail.awaitAttached(START);
+        for (StreamFollower follower : followers) {
+            follower.awaitAttached(START_TIMEOUT);
         }
     }
 
     /** Records a message. Link heartbeats are ignored because they never reach Raft. */
-    private void take(byte[] message) {
+    private void onMessage(byte[] message) {
         if (message.length > 0) {
-            taken.accept(Taken.message(message));
+            delivered.accept(Delivery.message(message));
         }
     }
 
     @Override
-    public boolean showsMessages() {
+    public boolean exposesMessages() {
         return true;
     }
 
@@ -56,14 +56,13 @@ final class RelayedRaft implements Raft {
 
     @Override
     public void removeOther(long term) {
-        throw new UnsupportedOperationException(
-                "a relay learns of removals from the members, which the suite simulates");
+        throw new UnsupportedOperationException("cannot remove a member through a relay");
     }
 
     @Override
     public void close() throws IOException {
-        for (Tail tail : tails) {
-            tail.close();
+        for (StreamFollower follower : followers) {
+            follower.close();
         }
     }
 }

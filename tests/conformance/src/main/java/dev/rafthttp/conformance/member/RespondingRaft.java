@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * delivery from the responses to its MsgHeartbeat and MsgApp messages. Other message types are not observable.
  */
 final class RespondingRaft implements Raft {
-    private static final Duration START = Duration.ofMinutes(1);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
     /** A new three-member cluster starts with one configuration entry per member. */
     private static final long FIRST_INDEX = 3;
@@ -29,23 +29,23 @@ final class RespondingRaft implements Raft {
 
     private final Ids ids;
     private final SimulatedMember peer;
-    private final Tail tail;
+    private final StreamFollower follower;
     private boolean isOtherRemoved;
 
-    RespondingRaft(int port, Request request, Ids ids, SimulatedMember peer, Consumer<Taken> taken)
+    RespondingRaft(int port, Request request, Ids ids, SimulatedMember peer, Consumer<Delivery> delivered)
             throws IOException, InterruptedException {
         this.ids = ids;
         this.peer = peer;
-        this.tail = new Tail(
+        this.follower = new StreamFollower(
                 port,
                 request,
                 body -> new FrameReader(body, StreamKind.MESSAGE, ids.member(), ids.peer()),
-                message -> Taken.ofResponse(message).ifPresent(taken));
-        tail.awaitAttached(START);
+                message -> Delivery.ofResponse(message).ifPresent(delivered));
+        follower.awaitAttached(START_TIMEOUT);
     }
 
     @Override
-    public boolean showsMessages() {
+    public boolean exposesMessages() {
         return false;
     }
 
@@ -81,7 +81,7 @@ final class RespondingRaft implements Raft {
                 .entry(entry)
                 .commit(FIRST_INDEX + 1)
                 .bytes();
-        try (Feed feed = peer.take(StreamKind.MSGAPP, START)) {
+        try (Feed feed = peer.claim(StreamKind.MSGAPP, START_TIMEOUT)) {
             feed.write(Frames.msgApp(message));
             isOtherRemoved = true;
             // The member responds before it applies the entry.
@@ -95,6 +95,6 @@ final class RespondingRaft implements Raft {
 
     @Override
     public void close() throws IOException {
-        tail.close();
+        follower.close();
     }
 }

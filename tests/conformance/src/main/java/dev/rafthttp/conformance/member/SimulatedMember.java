@@ -43,14 +43,14 @@ public final class SimulatedMember implements AutoCloseable {
     private final long writer;
     private final String cluster;
     private final SocketServer server;
-    private final BlockingQueue<PulledFeed> askedForMsgApps = new LinkedBlockingQueue<>();
-    private final BlockingQueue<PulledFeed> askedForMessages = new LinkedBlockingQueue<>();
+    private final BlockingQueue<PulledFeed> msgAppStreams = new LinkedBlockingQueue<>();
+    private final BlockingQueue<PulledFeed> messageStreams = new LinkedBlockingQueue<>();
     private final Consumer<byte[]> arrivals;
     private final AtomicReference<Optional<String>> nextVersion = new AtomicReference<>(Optional.empty());
 
     private final ConcurrentLinkedQueue<HttpConnection> pushedMsgApps = new ConcurrentLinkedQueue<>();
     private final CompletableFuture<Boolean> hasBlocks = new CompletableFuture<>();
-    private volatile boolean picksBlocks;
+    private volatile boolean selectsBlocks;
 
     /**
      * @param id the ID of the simulated member
@@ -74,7 +74,7 @@ public final class SimulatedMember implements AutoCloseable {
             while (respond(connection, connection.readHeaders())) {
                 // Keep serving requests.
             }
-        } catch (ArithmeticException | IllegalArgumentException unreadable) {
+        } catch (ArithmeticException | IllegalArgumentException e) {
             // Malformed input. Any case that is waiting for these bytes will fail.
             socket.close();
         }
@@ -137,15 +137,15 @@ public final class SimulatedMember implements AutoCloseable {
 
     private void pulled(HttpConnection connection, StreamKind kind, Headers request)
             throws IOException, InterruptedException {
-        Optional<String> unusual = nextVersion.getAndSet(Optional.empty());
-        connection.write(accepted(unusual.orElse(VERSION)));
-        if (unusual.isPresent()) {
+        Optional<String> override = nextVersion.getAndSet(Optional.empty());
+        connection.write(accepted(override.orElse(VERSION)));
+        if (override.isPresent()) {
             // Block until the implementation closes the connection.
             connection.readHeaders();
         }
         PulledFeed feed = new PulledFeed(connection, kind, request);
-        asked(kind).add(feed);
-        feed.awaitTaken();
+        dialedStreams(kind).add(feed);
+        feed.awaitClaimed();
     }
 
     /** Reads a push stream until it closes and acknowledges every frame, including link heartbeats. */
@@ -153,21 +153,21 @@ public final class SimulatedMember implements AutoCloseable {
         if (kind == StreamKind.MSGAPP) {
             pushedMsgApps.add(connection);
         }
-        boolean picks = kind == StreamKind.MSGAPP && picksBlocks;
+        boolean selects = kind == StreamKind.MSGAPP && selectsBlocks;
         List<String> offered = List.of(
                 request.field("x-rafthttp-extensions").toLowerCase(Locale.ROOT).split("\\s*,\\s*"));
-        List<String> picked = Stream.of("crc32c", "crc32c-optional", "zstd")
-                .filter(token -> picks && offered.contains(token))
+        List<String> selected = Stream.of("crc32c", "crc32c-optional", "zstd")
+                .filter(token -> selects && offered.contains(token))
                 .toList();
-        String named = picked.isEmpty() ? "" : "X-Rafthttp-Extensions: " + String.join(", ", picked) + "\r\n";
+        String named = selected.isEmpty() ? "" : "X-Rafthttp-Extensions: " + String.join(", ", selected) + "\r\n";
         connection.write("HTTP/1.1 100 Continue\r\n\r\n" + accepted(VERSION).replaceFirst("\r\n", "\r\n" + named));
-        Runnable inUse = picks ? () -> hasBlocks.complete(!picked.isEmpty()) : () -> {};
-        if (picked.isEmpty()) {
+        Runnable inUse = selects ? () -> hasBlocks.complete(!selected.isEmpty()) : () -> {};
+        if (selected.isEmpty()) {
             read(connection, connection.body(request), kind, inUse);
             return;
         }
         try (InputStream body = new BlockReader(
-                connection.body(request), picked.get(0).startsWith("crc32c"), picked.contains("zstd"))) {
+                connection.body(request), selected.get(0).startsWith("crc32c"), selected.contains("zstd"))) {
             read(connection, body, kind, inUse);
         }
     }
@@ -177,8 +177,8 @@ public final class SimulatedMember implements AutoCloseable {
      * offered either extension.
      */
     public boolean switchToBlocks(Duration limit) throws IOException, InterruptedException {
-        if (!picksBlocks) {
-            picksBlocks = true;
+        if (!selectsBlocks) {
+            selectsBlocks = true;
             for (HttpConnection connection : List.copyOf(pushedMsgApps)) {
                 connection.close();
             }
@@ -186,7 +186,7 @@ public final class SimulatedMember implements AutoCloseable {
         try {
             return hasBlocks.get(limit.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException("no new msgapp stream has brought a correct block within " + limit, e);
+            throw new IOException("no valid block received on a new msgapp stream within " + limit, e);
         }
     }
 
@@ -202,19 +202,19 @@ public final class SimulatedMember implements AutoCloseable {
         }
     }
 
-    private BlockingQueue<PulledFeed> asked(StreamKind kind) {
-        return kind == StreamKind.MSGAPP ? askedForMsgApps : askedForMessages;
+    private BlockingQueue<PulledFeed> dialedStreams(StreamKind kind) {
+        return kind == StreamKind.MSGAPP ? msgAppStreams : messageStreams;
     }
 
     /** Claims an open stream from the implementation, waiting for one to be dialed if necessary. */
-    PulledFeed take(StreamKind kind, Duration limit) throws IOException, InterruptedException {
+    PulledFeed claim(StreamKind kind, Duration limit) throws IOException, InterruptedException {
         long end = System.nanoTime() + limit.toNanos();
         while (true) {
-            PulledFeed feed = asked(kind).poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+            PulledFeed feed = dialedStreams(kind).poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (feed == null) {
-                throw new IOException("the implementation did not ask for its " + kind + " stream within " + limit);
+                throw new IOException("the implementation did not dial its " + kind + " stream within " + limit);
             }
-            if (feed.take()) {
+            if (feed.claim()) {
                 return feed;
             }
             feed.close();
@@ -222,12 +222,12 @@ public final class SimulatedMember implements AutoCloseable {
     }
 
     /** Overrides {@code X-Server-Version} in the next stream response. */
-    public void announceNext(String version) {
+    public void overrideNextVersion(String version) {
         nextVersion.set(Optional.of(version));
     }
 
-    /** Returns whether the version set by {@link #announceNext} has been sent. */
-    public boolean hasAnnounced() {
+    /** Returns whether the version set by {@link #overrideNextVersion} has been sent. */
+    public boolean isOverrideSent() {
         return nextVersion.get().isEmpty();
     }
 

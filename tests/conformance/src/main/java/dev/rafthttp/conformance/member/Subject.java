@@ -34,19 +34,19 @@ public final class Subject implements AutoCloseable {
     /** High enough to exceed any term that the implementation reaches through its own elections. */
     static final long FIRST_TERM = 1_000_000;
 
-    private static final Duration START = Duration.ofMinutes(3);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration POLL = Duration.ofMillis(2);
 
     private final Fixture fixture;
     private final Dialect dialect;
-    private final Path folder;
-    private final int patience;
+    private final Path directory;
+    private final int timeoutFactor;
     private final List<SimulatedMember> simulated = new ArrayList<>();
-    private final BlockingQueue<Taken> taken = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Delivery> delivered = new LinkedBlockingQueue<>();
     private final BlockingQueue<byte[]> arrivals = new LinkedBlockingQueue<>();
     private final SimulatedMember peer;
-    private long marks = Taken.FIRST_MARK;
+    private long marks = Delivery.FIRST_MARK;
     private long term = FIRST_TERM;
     private int runs;
     private ChildProcess run;
@@ -55,20 +55,20 @@ public final class Subject implements AutoCloseable {
     /**
      * Starts the implementation.
      *
-     * @param folder a dedicated directory for data and output
-     * @param patience the multiplier for all timeouts
+     * @param directory a dedicated directory for data and output
+     * @param timeoutFactor the multiplier for all timeouts
      */
-    public Subject(Fixture fixture, Dialect dialect, Path folder, int patience)
+    public Subject(Fixture fixture, Dialect dialect, Path directory, int timeoutFactor)
             throws IOException, InterruptedException {
         this.fixture = fixture;
         this.dialect = dialect;
-        this.folder = folder;
-        this.patience = patience;
+        this.directory = directory;
+        this.timeoutFactor = timeoutFactor;
         Ids ids = fixture.ids();
         this.peer = simulate(fixture.peerPort(), ids.peer(), arrivals::add);
         simulate(fixture.otherPort(), ids.other(), ignored -> {});
         if (fixture.isRelay()) {
-            simulate(fixture.memberTarget(), ids.member(), posted -> taken.add(Taken.message(posted)));
+            simulate(fixture.memberTarget(), ids.member(), posted -> delivered.add(Delivery.message(posted)));
         }
         this.run = start();
         this.raft = connect();
@@ -83,14 +83,14 @@ public final class Subject implements AutoCloseable {
 
     private ChildProcess start() throws IOException, InterruptedException {
         runs++;
-        Path data = Files.createDirectory(folder.resolve("run-" + runs));
-        ChildProcess started = Command.of(fixture.command(data)).start(folder.resolve("run-" + runs + ".log"));
-        long end = System.nanoTime() + START.toNanos();
+        Path data = Files.createDirectory(directory.resolve("run-" + runs));
+        ChildProcess started = Command.of(fixture.command(data)).start(directory.resolve("run-" + runs + ".log"));
+        long end = System.nanoTime() + START_TIMEOUT.toNanos();
         while (!isResponding()) {
             if (started.endsWithin(Duration.ofMillis(50)) || System.nanoTime() > end) {
                 String output = ProcessOutput.lastLines(started);
                 started.close();
-                throw new IOException("did not start, " + started + "\n" + output);
+                throw new IOException("implementation did not start: " + started + "\n" + output);
             }
         }
         return started;
@@ -106,12 +106,12 @@ public final class Subject implements AutoCloseable {
 
     private Raft connect() throws IOException, InterruptedException {
         if (fixture.isRelay()) {
-            return new RelayedRaft(fixture.peerFrontend(), this::relayedStream, fixture.ids(), taken::add);
+            return new RelayedRaft(fixture.peerFrontend(), this::relayedStream, fixture.ids(), delivered::add);
         }
         if (fixture.hasNode()) {
-            return new NodeRaft(fixture.nodePort(), fixture.ids().other(), taken::add);
+            return new NodeRaft(fixture.nodePort(), fixture.ids().other(), delivered::add);
         }
-        return new RespondingRaft(fixture.port(), pull(StreamKind.MESSAGE), fixture.ids(), peer, taken::add);
+        return new RespondingRaft(fixture.port(), pull(StreamKind.MESSAGE), fixture.ids(), peer, delivered::add);
     }
 
     private Request relayedStream(StreamKind kind) {
@@ -123,8 +123,8 @@ public final class Subject implements AutoCloseable {
 
     private boolean isResponding() {
         try {
-            return ask(new Request("GET", "/raft/probing"), new byte[0]).status() == 200;
-        } catch (IOException notYet) {
+            return exchange(new Request("GET", "/raft/probing"), new byte[0]).status() == 200;
+        } catch (IOException e) {
             return false;
         }
     }
@@ -134,14 +134,13 @@ public final class Subject implements AutoCloseable {
      *
      * @return a description of the failure, or empty if the implementation is healthy
      */
-    public Optional<String> reviveIfDead() throws IOException, InterruptedException {
+    public Optional<String> restartIfDead() throws IOException, InterruptedException {
         if (run.isAlive() && isResponding()) {
             return Optional.empty();
         }
-        String end = run.endsWithin(limit(PATIENCE))
-                ? "the process ended"
-                        + ProcessOutput.reason(run).map(": "::concat).orElse("")
-                : "the process does not respond any longer";
+        String end = run.endsWithin(limit(TIMEOUT))
+                ? "process exited" + ProcessOutput.reason(run).map(": "::concat).orElse("")
+                : "process stopped responding";
         raft.close();
         stop();
         run = start();
@@ -183,17 +182,17 @@ public final class Subject implements AutoCloseable {
     /** Opens a connection to the implementation. */
     public HttpConnection connection() throws IOException {
         HttpConnection connection = HttpConnection.to(fixture.port());
-        connection.within(limit(PATIENCE));
+        connection.setReadTimeout(limit(TIMEOUT));
         return connection;
     }
 
     /** Scales a protocol timeout by the configured timeout factor. */
     public Duration limit(Duration allowed) {
-        return allowed.multipliedBy(patience);
+        return allowed.multipliedBy(timeoutFactor);
     }
 
     /** Sends a request on a new connection and returns the response. */
-    public Response ask(Request request, byte[] body) throws IOException {
+    public Response exchange(Request request, byte[] body) throws IOException {
         try (HttpConnection connection = connection()) {
             connection.send(request);
             connection.write(body);
@@ -203,7 +202,7 @@ public final class Subject implements AutoCloseable {
 
     /** Opens a stream from the peer to the implementation. */
     public Feed feed(StreamKind kind) throws IOException, InterruptedException {
-        return dialect == Dialect.PUSH ? pushedFeed(kind) : peer.take(kind, limit(PATIENCE));
+        return dialect == Dialect.PUSH ? pushedFeed(kind) : peer.claim(kind, limit(TIMEOUT));
     }
 
     /** Opens a push stream from the peer to the implementation. */
@@ -218,7 +217,7 @@ public final class Subject implements AutoCloseable {
 
     /** Returns the headers of the implementation's stream request in etcd's dialect. */
     public Headers requestForStream(StreamKind kind) throws IOException, InterruptedException {
-        try (PulledFeed feed = peer.take(kind, limit(PATIENCE))) {
+        try (PulledFeed feed = peer.claim(kind, limit(TIMEOUT))) {
             return feed.request();
         }
     }
@@ -251,53 +250,53 @@ public final class Subject implements AutoCloseable {
     }
 
     /** Waits for the marked message to be delivered and returns the unconsumed messages that preceded it. */
-    public List<Taken> takenBefore(long mark) throws IOException, InterruptedException {
-        List<Taken> before = new ArrayList<>();
-        for (Taken next = nextTaken(); next.mark() != mark; next = nextTaken()) {
+    public List<Delivery> awaitDelivery(long mark) throws IOException, InterruptedException {
+        List<Delivery> before = new ArrayList<>();
+        for (Delivery next = nextDelivery(); next.mark() != mark; next = nextDelivery()) {
             before.add(next);
         }
         return before;
     }
 
-    /** Like {@link #takenBefore(long)}, but keeps the stream alive and fails if the implementation closes it. */
-    public List<Taken> takenBefore(long mark, Feed feed) throws IOException, InterruptedException {
-        long end = System.nanoTime() + limit(PATIENCE).toNanos();
-        while (taken.stream().noneMatch(each -> each.mark() == mark) && System.nanoTime() < end) {
+    /** Like {@link #awaitDelivery(long)}, but keeps the stream alive and fails if the implementation closes it. */
+    public List<Delivery> awaitDelivery(long mark, Feed feed) throws IOException, InterruptedException {
+        long end = System.nanoTime() + limit(TIMEOUT).toNanos();
+        while (delivered.stream().noneMatch(each -> each.mark() == mark) && System.nanoTime() < end) {
             feed.keepAlive();
-            if (feed.endsWithin(POLL) && taken.stream().noneMatch(each -> each.mark() == mark)) {
+            if (feed.endsWithin(POLL) && delivered.stream().noneMatch(each -> each.mark() == mark)) {
                 throw new IOException("the implementation closed the stream");
             }
         }
-        return takenBefore(mark);
+        return awaitDelivery(mark);
     }
 
     public boolean isAlive() {
         return run.isAlive();
     }
 
-    /** Waits for in-flight messages and discards them. A crash is left for {@link #reviveIfDead} to detect. */
+    /** Waits for in-flight messages and discards them. A crash is left for {@link #restartIfDead} to detect. */
     public void settle() throws InterruptedException {
         long mark = nextMark();
         try (Feed feed = feed(StreamKind.MESSAGE)) {
             feed.write(Frames.message(heartbeat(mark).bytes()));
-            takenBefore(mark, feed);
+            awaitDelivery(mark, feed);
         } catch (IOException dead) {
-            forget();
+            clearDeliveries();
         }
     }
 
     /** Discards all recorded messages. */
-    public void forget() {
-        taken.clear();
+    public void clearDeliveries() {
+        delivered.clear();
         arrivals.clear();
     }
 
     /** Waits for the next message delivered to Raft. */
-    public Taken nextTaken() throws IOException, InterruptedException {
-        Taken next = taken.poll(limit(PATIENCE).toMillis(), TimeUnit.MILLISECONDS);
+    public Delivery nextDelivery() throws IOException, InterruptedException {
+        Delivery next = delivered.poll(limit(TIMEOUT).toMillis(), TimeUnit.MILLISECONDS);
         if (next == null) {
             throw new IOException(
-                    "Raft did not get the message within " + limit(PATIENCE).toSeconds() + " s");
+                    "message was not delivered to Raft within " + limit(TIMEOUT).toSeconds() + " s");
         }
         return next;
     }

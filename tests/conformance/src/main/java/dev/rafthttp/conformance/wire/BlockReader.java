@@ -43,16 +43,18 @@ public final class BlockReader extends InputStream {
             int fields = ByteBuffer.allocate(4).put(1, header).getInt() >>> 4;
             int kind = fields >>> 18;
             byte[] payload = new byte[fields % (1 << 18)];
-            require(Arrays.equals(header, Blocks.header(kind, payload.length)), "wrong check bits");
-            require(payload.length > 0 && kind <= (hasZstd ? Blocks.LARGE : Blocks.PLAIN), "a wrong kind or length");
+            require(Arrays.equals(header, Blocks.header(kind, payload.length)), "header check bits mismatch");
+            require(
+                    payload.length > 0 && kind <= (hasZstd ? Blocks.LARGE : Blocks.PLAIN),
+                    "unsupported kind or length");
             in.readFully(payload);
             checksum.update(header);
             checksum.update(payload);
-            require(!hasChecksums || in.readInt() == (int) checksum.getValue(), "a wrong checksum");
+            require(!hasChecksums || in.readInt() == (int) checksum.getValue(), "checksum mismatch");
             frames = kind == Blocks.PLAIN ? ByteBuffer.wrap(payload) : decompress(ByteBuffer.wrap(payload));
             require(
                     frames.remaining() <= (kind == Blocks.SMALL ? Blocks.SMALL_BYTES : Blocks.MAX_BYTES),
-                    "too many bytes");
+                    "decoded size exceeds the limit");
         }
         return frames;
     }
@@ -64,14 +66,14 @@ public final class BlockReader extends InputStream {
                 zstd.decompressByteBufferStream(output, payload);
             }
         } catch (ZstdException e) {
-            throw new IOException("a block is no zstd", e);
+            throw new IOException("invalid block: corrupt zstd data", e);
         }
         return output.flip();
     }
 
-    private static void require(boolean holds, String otherwise) throws IOException {
+    private static void require(boolean holds, String reason) throws IOException {
         if (!holds) {
-            throw new IOException("a block has " + otherwise);
+            throw new IOException("invalid block: " + reason);
         }
     }
 

@@ -47,7 +47,7 @@ final class ChunkedBody extends InputStream {
         if (!isFirst) {
             String rest = connection.readLine();
             if (!rest.isEmpty()) {
-                throw new IOException("a chunk is longer than it says: " + rest);
+                throw new IOException("unexpected data after chunk: " + rest);
             }
             isFirst = true;
         }

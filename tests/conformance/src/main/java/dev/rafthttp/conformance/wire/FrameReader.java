@@ -50,7 +50,7 @@ public final class FrameReader {
             case Frames.HEARTBEAT -> LINK_HEARTBEAT;
             case Frames.APP_ENTRIES -> appEntries();
             case Frames.MSG_APP -> msgApp();
-            default -> throw new IOException("a msgapp stream brought a frame of type " + type);
+            default -> throw new IOException("unknown msgappv2 frame type " + type);
         };
     }
 
@@ -92,7 +92,7 @@ public final class FrameReader {
         }
         byte[] bytes = in.readNBytes(Math.toIntExact(length));
         if (bytes.length < length) {
-            throw new IOException("the stream ended within a frame of " + length + " bytes");
+            throw new IOException("stream ended in the middle of a frame of " + length + " bytes");
         }
         return bytes;
     }

@@ -35,7 +35,7 @@ public final class Hash {
         try {
             return MessageDigest.getInstance(algorithm).digest(bytes);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no " + algorithm, e);
+            throw new IllegalStateException("unsupported digest algorithm: " + algorithm, e);
         }
     }
 }

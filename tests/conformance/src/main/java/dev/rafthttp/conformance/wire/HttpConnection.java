@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * another writes.
  */
 public final class HttpConnection implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final Socket socket;
     private final InputStream in;
@@ -28,7 +28,7 @@ public final class HttpConnection implements AutoCloseable {
     public HttpConnection(Socket socket) throws IOException {
         this.socket = socket;
         socket.setTcpNoDelay(true);
-        within(PATIENCE);
+        setReadTimeout(TIMEOUT);
         this.in = new BufferedInputStream(socket.getInputStream());
     }
 
@@ -38,7 +38,7 @@ public final class HttpConnection implements AutoCloseable {
         try {
             // Disable autotuning, or the kernel buffers megabytes for a paused reader.
             socket.setReceiveBufferSize(32 << 10);
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) PATIENCE.toMillis());
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) TIMEOUT.toMillis());
             return new HttpConnection(socket);
         } catch (IOException e) {
             socket.close();
@@ -47,7 +47,7 @@ public final class HttpConnection implements AutoCloseable {
     }
 
     /** Sets the read timeout. Reads that exceed it throw {@link SocketTimeoutException}. */
-    public void within(Duration limit) throws IOException {
+    public void setReadTimeout(Duration limit) throws IOException {
         socket.setSoTimeout((int) Math.max(1, limit.toMillis()));
     }
 
@@ -87,7 +87,7 @@ public final class HttpConnection implements AutoCloseable {
         for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             int colon = line.indexOf(':');
             if (colon < 0) {
-                throw new IOException("a header line has no colon: " + line);
+                throw new IOException("malformed header line: " + line);
             }
             fields.put(
                     line.substring(0, colon).toLowerCase(Locale.ROOT),
@@ -122,7 +122,7 @@ public final class HttpConnection implements AutoCloseable {
         StringBuilder line = new StringBuilder();
         for (int c = in.read(); c != '\n'; c = in.read()) {
             if (c < 0) {
-                throw new EOFException("the connection ended" + (line.isEmpty() ? "" : " after \"" + line + '"'));
+                throw new EOFException("connection closed" + (line.isEmpty() ? "" : " after \"" + line + '"'));
             }
             if (c != '\r') {
                 line.append((char) c);
@@ -134,7 +134,7 @@ public final class HttpConnection implements AutoCloseable {
     byte[] readBytes(int count) throws IOException {
         byte[] bytes = in.readNBytes(count);
         if (bytes.length < count) {
-            throw new EOFException("the connection ended within a chunk");
+            throw new EOFException("connection closed in the middle of a chunk");
         }
         return bytes;
     }

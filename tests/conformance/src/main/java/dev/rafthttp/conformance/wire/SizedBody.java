@@ -7,11 +7,11 @@ import java.io.InputStream;
 /** Reads a fixed-length HTTP body. */
 final class SizedBody extends InputStream {
     private final InputStream in;
-    private long left;
+    private long remaining;
 
     SizedBody(InputStream in, long length) {
         this.in = in;
-        this.left = length;
+        this.remaining = length;
     }
 
     @Override
@@ -22,14 +22,14 @@ final class SizedBody extends InputStream {
 
     @Override
     public int read(byte[] into, int offset, int length) throws IOException {
-        if (left == 0) {
+        if (remaining == 0) {
             return -1;
         }
-        int count = in.read(into, offset, (int) Math.min(length, left));
+        int count = in.read(into, offset, (int) Math.min(length, remaining));
         if (count < 0) {
-            throw new EOFException("the connection ended " + left + " bytes before its body");
+            throw new EOFException("connection closed with " + remaining + " body bytes remaining");
         }
-        left -= count;
+        remaining -= count;
         return count;
     }
 }

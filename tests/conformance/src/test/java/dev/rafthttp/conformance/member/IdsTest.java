@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class IdsTest {
     /** The expected IDs come from a real etcd 3.4.23 cluster. */
     @Test
-    void shouldDeriveTheIdsThatEtcdDerives() {
+    void shouldDeriveSameIdsAsEtcd() {
         Ids ids = Ids.derived("lab", "http://127.0.0.1:11380", "http://127.0.0.1:11381", "http://127.0.0.1:11382");
 
         assertThat(ids)

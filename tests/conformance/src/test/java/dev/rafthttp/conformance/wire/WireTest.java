@@ -17,7 +17,7 @@ class WireTest {
     }
 
     @Test
-    void shouldCallTwoMessagesEqualWhenOneWritesZeros() {
+    void shouldTreatZeroFieldsAsAbsent() {
         byte[] zeros = app().term(0).index(0).context(new byte[0]).bytes();
 
         assertThat(RaftMessage.describe(zeros))
@@ -26,7 +26,7 @@ class WireTest {
     }
 
     @Test
-    void shouldTellMessagesApartWhenOneHasAnotherEntryOrAnUnknownField() {
+    void shouldDistinguishMessagesByEntriesAndUnknownFields() {
         String empty = RaftMessage.describe(app().entry(new byte[0]).bytes());
         String full = RaftMessage.describe(
                 app().entry(RaftMessage.entryOf(1, 1, DATA)).bytes());
@@ -38,14 +38,14 @@ class WireTest {
     }
 
     @Test
-    void shouldRefuseBytesThatAreNoProtobuf() {
+    void shouldRejectInvalidProtobuf() {
         assertThatThrownBy(() -> RaftMessage.describe(new byte[] {0x0a, 5, 1}))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("not a raftpb.Message");
     }
 
     @Test
-    void shouldRebuildAMessageFromItsEntriesWhenTheFrameBeforeHasTermAndIndex() throws IOException {
+    void shouldDecodeAppEntriesUsingPreviousTermAndIndex() throws IOException {
         byte[] first =
                 app().term(7).index(10).entry(RaftMessage.entryOf(7, 11, DATA)).bytes();
         byte[] entry = RaftMessage.entryOf(7, 12, DATA);

@@ -14,7 +14,7 @@ class GrpcTest {
     }
 
     @Test
-    void shouldCarryOurMessagesInGrpc() {
+    void shouldMarshalRaftMessagesWithGrpc() {
         Marshaller<Message> marshaller = ProtoUtils.marshaller(Message.getDefaultInstance());
         Message message = Message.newBuilder().setTerm(7).build();
 

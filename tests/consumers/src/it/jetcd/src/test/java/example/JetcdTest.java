@@ -29,7 +29,7 @@ class JetcdTest {
     }
 
     @Test
-    void shouldExchangeMessagesWhileJetcdIsUsed() throws Exception {
+    void shouldExchangeMessagesAlongsideJetcd() throws Exception {
         Server etcd = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
                 .addService(new Echo())
                 .build()

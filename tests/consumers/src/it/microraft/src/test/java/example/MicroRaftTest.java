@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class MicroRaftTest {
     @Test
-    void shouldHaveMicroRaftAndTheTransportWhenOnlyTheAdapterIsADependency() throws Exception {
+    void shouldResolveMicroRaftAndTransportTransitively() throws Exception {
         RaftEndpoint endpoint = MemberEndpoint.of(1, "http://127.0.0.1:2380");
         assertEquals("1", endpoint.getId().toString());
         TwoMembers.exchangeMessages();

@@ -13,7 +13,7 @@ class ModulePathTest {
     }
 
     @Test
-    void shouldHideWhatIsNotApi() {
+    void shouldNotExportInternalPackages() {
         Module core = RaftTransport.class.getModule();
 
         assertEquals("dev.rafthttp.core", core.getName());

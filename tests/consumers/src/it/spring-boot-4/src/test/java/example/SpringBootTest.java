@@ -26,7 +26,7 @@ class SpringBootTest {
     }
 
     @Test
-    void shouldExchangeMessagesInsideAWebApplication() throws IOException {
+    void shouldExchangeMessagesInWebApplication() throws IOException {
         try (ConfigurableApplicationContext context =
                 SpringApplication.run(Application.class, "--server.address=127.0.0.1", "--server.port=0")) {
             String url = "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + "/exchange";

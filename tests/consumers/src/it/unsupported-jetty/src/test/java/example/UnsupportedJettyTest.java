@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** Runs with the default dependency management of Spring Boot 3, which forces Jetty 12.0. */
 class UnsupportedJettyTest {
     @Test
-    void shouldNameTheVersionsAndTheFix() {
+    void shouldReportUnsupportedJettyVersion() {
         String message = assertThrows(IllegalStateException.class, TwoMembers::exchangeMessages).getMessage();
 
         System.out.println(message);

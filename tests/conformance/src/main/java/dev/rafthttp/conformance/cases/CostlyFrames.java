@@ -9,10 +9,10 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /** Helpers for testing frames that are disproportionately expensive to decode. */
-final class Costs {
-    private static final int PIECE = 1 << 20;
+final class CostlyFrames {
+    private static final int CHUNK_BYTES = 1 << 20;
 
-    private Costs() {}
+    private CostlyFrames() {}
 
     /** Returns many small unknown fields, each of which may cause a decoder to allocate an object. */
     static byte[] unknownFields(int bytes) {
@@ -33,7 +33,7 @@ final class Costs {
                 try (Feed healthy = subject.feed(other)) {
                     long mark = subject.nextMark();
                     healthy.write(Checks.marked(subject, other, mark));
-                    subject.takenBefore(mark, healthy);
+                    subject.awaitDelivery(mark, healthy);
                 }
             }
         };
@@ -41,8 +41,8 @@ final class Costs {
 
     private static void write(Feed feed, byte[] bytes) {
         try {
-            for (int at = 0; at < bytes.length; at += PIECE) {
-                feed.write(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + PIECE)));
+            for (int at = 0; at < bytes.length; at += CHUNK_BYTES) {
+                feed.write(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + CHUNK_BYTES)));
             }
         } catch (IOException closed) {
             // The implementation may close the stream before reading the whole frame.

@@ -5,20 +5,20 @@ import dev.rafthttp.conformance.member.NodeRaft;
 import dev.rafthttp.conformance.member.Subject;
 
 /** A precondition that the implementation must meet for a case to run. */
-public enum Need {
-    PUSH("speaks etcd's dialect"),
-    ETCD("speaks the push dialect"),
-    MEMBER("is a relay, and leaves this to the member"),
-    MESSAGES("does not show what its Raft gets"),
-    NO_MAJORITY("asks a majority of its cluster for that, which the suite does not simulate"),
-    NODE("has no node that could send"),
-    CAPTURED_IDS("cannot be told its ID"),
-    REMOVAL("is a relay, and learns of removals from the members");
+public enum Precondition {
+    PUSH("uses etcd's dialect"),
+    ETCD("uses the push dialect"),
+    MEMBER("is a relay and forwards this request to the member"),
+    MESSAGES("does not expose delivered messages"),
+    NO_MAJORITY("needs a quorum for this request, which the suite does not simulate"),
+    NODE("has no node API for sending messages"),
+    CAPTURED_IDS("does not have a configurable member ID"),
+    REMOVAL("is a relay and cannot remove members");
 
-    private final String otherwise;
+    private final String reason;
 
-    Need(String otherwise) {
-        this.otherwise = otherwise;
+    Precondition(String reason) {
+        this.reason = reason;
     }
 
     boolean isMet(Subject subject) {
@@ -26,7 +26,7 @@ public enum Need {
             case PUSH -> subject.dialect() == Dialect.PUSH;
             case ETCD -> subject.dialect() == Dialect.ETCD;
             case MEMBER -> !subject.isRelay();
-            case MESSAGES, NO_MAJORITY -> subject.raft().showsMessages();
+            case MESSAGES, NO_MAJORITY -> subject.raft().exposesMessages();
             case NODE -> subject.raft() instanceof NodeRaft;
             case CAPTURED_IDS -> subject.hasCapturedIds();
             case REMOVAL -> subject.raft().canRemove();
@@ -34,7 +34,7 @@ public enum Need {
     }
 
     /** Returns the reason to report when a case is skipped. */
-    public String otherwise() {
-        return otherwise;
+    public String reason() {
+        return reason;
     }
 }

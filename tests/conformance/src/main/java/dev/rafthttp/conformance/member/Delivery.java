@@ -11,20 +11,20 @@ import java.util.Optional;
  * @param mark the number that identifies the message to the suite, or 0 if the message is unmarked
  * @param value the text form of the message, or empty if only marks are observable
  */
-public record Taken(long mark, String value) {
+public record Delivery(long mark, String value) {
     /** Large enough that no real log index is mistaken for a mark. */
     static final long FIRST_MARK = 1L << 40;
 
     /** Creates an instance from an encoded message. */
-    public static Taken message(byte[] message) {
+    public static Delivery message(byte[] message) {
         long mark = markOf(message, MessageType.MsgHeartbeat, MessageType.MsgApp);
-        return new Taken(mark, message.length == 0 ? "a link heartbeat" : RaftMessage.describe(message));
+        return new Delivery(mark, message.length == 0 ? "a link heartbeat" : RaftMessage.describe(message));
     }
 
     /** Extracts the mark that Raft echoes in a response. Returns empty if the message contains no mark. */
-    static Optional<Taken> ofResponse(byte[] message) {
+    static Optional<Delivery> ofResponse(byte[] message) {
         long mark = markOf(message, MessageType.MsgHeartbeatResp, MessageType.MsgAppResp);
-        return mark == 0 ? Optional.empty() : Optional.of(new Taken(mark, ""));
+        return mark == 0 ? Optional.empty() : Optional.of(new Delivery(mark, ""));
     }
 
     private static long markOf(byte[] encoded, MessageType inContext, MessageType inIndex) {

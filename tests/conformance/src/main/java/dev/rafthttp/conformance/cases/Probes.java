@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** Test cases for the probing, version and membership endpoints. */
-final class OwnResponses {
+final class Probes {
     private static final Pattern VERSION = Pattern.compile("[0-9]+\\.[0-9]+\\.[0-9]+.*");
 
-    private OwnResponses() {}
+    private Probes() {}
 
     /** Validates a JSON response body. */
     private interface DocumentCheck {
-        boolean isRight(JsonElement document, Subject subject);
+        boolean isValid(JsonElement document, Subject subject);
     }
 
     static List<Case> all() {
@@ -28,66 +28,66 @@ final class OwnResponses {
                 Case.of(
                         "self.probing",
                         Section.PROBES,
-                        "Members probe each other, and compare their clocks.",
+                        "Members probe each other and compare clocks.",
                         "`GET /raft/probing`",
-                        "200 with `OK` and the time, in RFC 3339",
+                        "200 with `OK` and an RFC 3339 timestamp",
                         json("/raft/probing", (document, subject) -> isProbing(document))),
                 Case.of(
                         "self.version",
                         Section.PROBES,
-                        "etcd's leader asks every member for its version.",
+                        "The etcd leader queries the version of every member.",
                         "`GET /version`",
                         "200 with `etcdserver` and `etcdcluster`",
                         json(
                                 "/version",
                                 (document, subject) -> isVersion(document, "etcdserver")
                                         && document.getAsJsonObject().has("etcdcluster")),
-                        Need.MEMBER),
+                        Precondition.MEMBER),
                 Case.of(
                         "self.members",
                         Section.PROBES,
-                        "A member that joins asks who the others are.",
+                        "A joining member fetches the member list.",
                         "`GET /members`",
                         "200 with this member's decimal `id` and its `peerURLs`",
-                        json("/members", OwnResponses::hasItself),
-                        Need.MEMBER),
+                        json("/members", Probes::containsSelf),
+                        Precondition.MEMBER),
                 Case.of(
                         "self.downgrade",
                         Section.PROBES,
-                        "Since etcd 3.5, a member asks whether the cluster is being downgraded.",
+                        "Since etcd 3.5, members query whether a downgrade is in progress.",
                         "`GET /downgrade/enabled`",
                         "200 `false`",
                         Checks.responds(
                                 subject -> subject.request("GET", "/downgrade/enabled"),
-                                ignored -> Checks.NOTHING,
+                                ignored -> Checks.EMPTY,
                                 200,
                                 "false"),
-                        Need.MEMBER,
-                        Need.NO_MAJORITY),
+                        Precondition.MEMBER,
+                        Precondition.NO_MAJORITY),
                 Case.of(
                         "self.unknown-path",
                         Section.PROBES,
-                        "All other paths are not found.",
+                        "Unknown paths return 404.",
                         "`GET /nothing`",
                         "404",
                         Checks.responds(
-                                subject -> subject.request("GET", "/nothing"), ignored -> Checks.NOTHING, 404, ""),
-                        Need.MEMBER));
+                                subject -> subject.request("GET", "/nothing"), ignored -> Checks.EMPTY, 404, ""),
+                        Precondition.MEMBER));
     }
 
     private static Script json(String path, DocumentCheck check) {
         return subject -> {
-            Response response = subject.ask(subject.request("GET", path), Checks.NOTHING);
+            Response response = subject.exchange(subject.request("GET", path), Checks.EMPTY);
             Checks.expect(response, 200, "");
             try {
-                if (check.isRight(JsonParser.parseString(response.text()), subject)) {
+                if (check.isValid(JsonParser.parseString(response.text()), subject)) {
                     return;
                 }
             } catch (JsonParseException | IllegalStateException | DateTimeException other) {
                 throw new IOException(
-                        "responded with " + response + ", which is something else: " + other.getMessage(), other);
+                        "invalid JSON document in response " + response + ": " + other.getMessage(), other);
             }
-            throw new BrokenRuleException(response.toString());
+            throw new ProtocolViolationException(response.toString());
         };
     }
 
@@ -102,7 +102,7 @@ final class OwnResponses {
                 .matches();
     }
 
-    private static boolean hasItself(JsonElement document, Subject subject) {
+    private static boolean containsSelf(JsonElement document, Subject subject) {
         String self = Long.toUnsignedString(subject.ids().member());
         for (JsonElement member : document.getAsJsonArray()) {
             if (member.getAsJsonObject().get("id").getAsString().equals(self)) {

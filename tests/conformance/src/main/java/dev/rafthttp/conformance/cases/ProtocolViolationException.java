@@ -1,8 +1,8 @@
 package dev.rafthttp.conformance.cases;
 
 /** Thrown when the implementation violates a protocol rule. The message describes the observed behavior. */
-public final class BrokenRuleException extends Exception {
-    BrokenRuleException(String happened) {
-        super(happened);
+public final class ProtocolViolationException extends Exception {
+    ProtocolViolationException(String message) {
+        super(message);
     }
 }

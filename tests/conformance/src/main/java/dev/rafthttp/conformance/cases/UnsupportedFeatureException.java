@@ -3,8 +3,8 @@ package dev.rafthttp.conformance.cases;
 import org.opentest4j.TestAbortedException;
 
 /** Thrown to skip a case when the implementation correctly declines an optional protocol feature. */
-public final class NotOfferedException extends TestAbortedException {
-    NotOfferedException(String part) {
-        super("the implementation does not offer " + part);
+public final class UnsupportedFeatureException extends TestAbortedException {
+    UnsupportedFeatureException(String part) {
+        super("the implementation does not support " + part);
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Reads messages from a streaming response on a dedicated thread and reconnects when the response ends. The connection
  * is guarded by {@code this}.
  */
-final class Tail implements AutoCloseable {
+final class StreamFollower implements AutoCloseable {
     private static final Duration SILENCE = Duration.ofHours(1);
     private static final Duration PAUSE = Duration.ofMillis(20);
 
@@ -27,7 +27,7 @@ final class Tail implements AutoCloseable {
     private @Nullable HttpConnection connection;
     private boolean isClosed;
 
-    Tail(int port, Request request, Function<InputStream, FrameReader> frames, Consumer<byte[]> messages) {
+    StreamFollower(int port, Request request, Function<InputStream, FrameReader> frames, Consumer<byte[]> messages) {
         this.port = port;
         this.request = request;
         this.frames = frames;
@@ -37,7 +37,7 @@ final class Tail implements AutoCloseable {
     }
 
     private void run() {
-        while (isWanted()) {
+        while (isOpen()) {
             try (HttpConnection opened = HttpConnection.to(port)) {
                 opened.send(request);
                 read(opened);
@@ -51,9 +51,9 @@ final class Tail implements AutoCloseable {
     private void read(HttpConnection opened) throws IOException {
         Headers headers = opened.readHeaders();
         if (headers.status() != 200) {
-            throw new IOException("refused: " + headers.start());
+            throw new IOException("stream request rejected: " + headers.start());
         }
-        opened.within(SILENCE);
+        opened.setReadTimeout(SILENCE);
         FrameReader reader = frames.apply(opened.body(headers));
         if (attach(opened)) {
             while (true) {
@@ -62,7 +62,7 @@ final class Tail implements AutoCloseable {
         }
     }
 
-    private synchronized boolean isWanted() {
+    private synchronized boolean isOpen() {
         return !isClosed;
     }
 
@@ -76,8 +76,10 @@ final class Tail implements AutoCloseable {
         connection = null;
         long end = System.nanoTime() + PAUSE.toNanos();
         try {
-            for (long left = PAUSE.toMillis(); left > 0 && !isClosed; left = (end - System.nanoTime()) / 1_000_000) {
-                wait(left);
+            for (long remaining = PAUSE.toMillis();
+                    remaining > 0 && !isClosed;
+                    remaining = (end - System.nanoTime()) / 1_000_000) {
+                wait(remaining);
             }
         } catch (InterruptedException e) {
             isClosed = true;
@@ -89,11 +91,11 @@ final class Tail implements AutoCloseable {
     synchronized void awaitAttached(Duration limit) throws IOException, InterruptedException {
         long end = System.nanoTime() + limit.toNanos();
         while (connection == null) {
-            long left = (end - System.nanoTime()) / 1_000_000;
-            if (left <= 0) {
-                throw new IOException("no " + request + " got a response within " + limit);
+            long remaining = (end - System.nanoTime()) / 1_000_000;
+            if (remaining <= 0) {
+                throw new IOException("no successful response to " + request + " within " + limit);
             }
-            wait(left);
+            wait(remaining);
         }
     }
 
