@@ -15,7 +15,7 @@ import (
 	"rafthttp.dev/sidecar"
 )
 
-// etcd is the transport between etcd members.
+// etcd wraps etcd's own rafthttp transport.
 type etcd struct{ *rafthttp.Transport }
 
 func newEtcd(config sidecar.Config, node raft.Node) etcd {
@@ -33,7 +33,7 @@ func newEtcd(config sidecar.Config, node raft.Node) etcd {
 
 func (e etcd) addPeer(id uint64, url string) { e.AddPeer(types.ID(id), []string{url}) }
 
-// etcdNode is a raft.Node as the transport calls it.
+// etcdNode adapts a raft.Node to the rafthttp.Raft interface.
 type etcdNode struct{ raft.Node }
 
 func (n etcdNode) Process(ctx context.Context, m *raftpb.Message) error { return n.Step(ctx, m) }

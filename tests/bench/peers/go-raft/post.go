@@ -11,11 +11,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// waiting is how many messages wait for a peer. The transports that it is compared with have as many.
+// queueSize is the per-peer queue capacity. It matches the other transports in the comparison.
 const waiting = 4096
 
-// posts is the transport that is quickest to write: each message is a request of its own. One goroutine for each peer keeps their
-// order.
+// posts is a naive transport that sends one request per message. A goroutine per peer preserves ordering.
 type posts struct {
 	node   raft.Node
 	queues map[uint64]chan *raftpb.Message
@@ -40,7 +39,7 @@ func (p *posts) Send(messages []*raftpb.Message) {
 		select {
 		case p.queues[m.GetTo()] <- m:
 		default:
-			// The node's loop is here, which must not wait for what it would take itself.
+			// Send runs on the node's loop, so reporting synchronously could deadlock.
 			go func() {
 				p.node.ReportUnreachable(m.GetTo())
 				p.reportSnapshot(m, false)
@@ -68,7 +67,7 @@ func post(url string, m *raftpb.Message) error {
 	if err != nil {
 		return err
 	}
-	// The connection is used again only if the response has been read.
+	// Drain the body so that the connection can be reused.
 	_, err = io.Copy(io.Discard, response.Body)
 	response.Body.Close()
 	return err
@@ -86,7 +85,7 @@ func (p *posts) Handler() http.Handler {
 			return
 		}
 		if m.GetType() == raftpb.MsgProp {
-			// Raft may hold a proposal until there is a leader, whose messages must not wait behind it.
+			// Step may block a proposal until a leader is elected, so it must not delay other messages.
 			go p.node.Step(context.Background(), m)
 			return
 		}

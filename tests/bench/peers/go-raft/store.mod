@@ -1,4 +1,4 @@
-// That of examples/go-raft, with the transports that are here instead of the sidecar's client.
+// A copy of examples/go-raft/go.mod that replaces the sidecar client with the transports in this directory.
 module rafthttp-example/go-raft
 
 go 1.26.8

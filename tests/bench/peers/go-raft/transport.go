@@ -1,6 +1,6 @@
-// Package etcdraft has what examples/go-raft calls in clients/go/etcdraft, over two other transports than a sidecar: etcd's own,
-// and one POST for each message. rafthttp-bench builds the store with this package instead of that one (store.mod), and compares
-// them. The members are those that the store begins with.
+// Package etcdraft is a drop-in replacement for clients/go/etcdraft that uses either etcd's transport or one POST per
+// message instead of a sidecar. rafthttp-bench builds examples/go-raft against it (see store.mod) to compare the
+// transports. Only the initial membership is supported.
 package etcdraft
 
 import (
@@ -22,14 +22,14 @@ type Client struct {
 }
 
 type transport interface {
-	// Send does not block.
+	// Send enqueues messages without blocking.
 	Send([]*raftpb.Message)
-	// Handler takes what the same transport of another member sends.
+	// Handler returns the handler for inbound peer requests.
 	Handler() http.Handler
 	addPeer(id uint64, url string)
 }
 
-// Start takes the name of a transport as the URL: etcd or post.
+// Start creates the transport named by config.URL, which must be "etcd" or "post".
 func Start(config sidecar.Config, node raft.Node) (*Client, error) {
 	client := &Client{member: config.Member, known: map[uint64]bool{}}
 	switch config.URL {
@@ -43,7 +43,7 @@ func Start(config sidecar.Config, node raft.Node) (*Client, error) {
 	return client, nil
 }
 
-// SetPeers adds the peers that are new, and listens at this member's own URL when that is.
+// SetPeers adds new peers. The first time it sees the local member, it starts listening on that member's URL.
 func (c *Client) SetPeers(peers sidecar.Peers) {
 	for id, urls := range peers.URLs {
 		if c.known[id] {

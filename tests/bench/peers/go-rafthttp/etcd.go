@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// name is the first word of each line.
+// name prefixes each result line.
 const name = "go"
 
 type (

@@ -1,6 +1,6 @@
 //go:build ignore
 
-// As etcd.go, for etcd 3.4, which is no Go module. It is built by its name, together with main.go:
+// This file replaces etcd.go for etcd 3.4, which is not a Go module. Build it explicitly with main.go:
 //
 //	GO111MODULE=off GOPATH=/usr/share/gocode go build -o go-3.4 main.go etcd34.go
 package main
@@ -16,7 +16,7 @@ import (
 	"go.etcd.io/etcd/raft/raftpb"
 )
 
-// name is the first word of each line.
+// name prefixes each result line.
 const name = "go-3.4"
 
 type (

@@ -1,6 +1,5 @@
-// Measures etcd's own transport in the way rafthttp-bench measures ours: two rafthttp.Transports in one process, over real
-// loopback HTTP, the same messages, the same windows, the same lines. What differs between versions of etcd is in etcd.go and
-// etcd34.go.
+// Command go-rafthttp benchmarks etcd's transport with the same messages, windows and output format as rafthttp-bench.
+// It runs two rafthttp.Transports in one process over loopback HTTP. Version-specific code is in etcd.go and etcd34.go.
 package main
 
 import (
@@ -24,11 +23,11 @@ const (
 	receiver = 2
 	giveUp   = 100 * time.Second
 
-	// A full window is refilled when this fraction of it is free, as in WindowedLoad.
+	// A full window is refilled once 1/refillDivisor of it is free, as in WindowedLoad.
 	refillDivisor = 8
 )
 
-// epoch is what message times count from, on the monotonic clock.
+// epoch is the monotonic origin of message timestamps.
 var epoch = time.Now()
 
 func nanos() int64 { return int64(time.Since(epoch)) }
@@ -41,8 +40,8 @@ const (
 	heartbeat
 )
 
-// node is a Raft node that counts, and keeps the latencies of one kind of messages. Each version of etcd wraps it in a
-// raftNode.
+// node is a fake Raft node that counts messages and records the latencies of one message kind. Each etcd version wraps
+// it in a raftNode.
 type node struct {
 	msgApps   *arrivals
 	paced     *arrivals
@@ -50,7 +49,7 @@ type node struct {
 	latencies []int64
 }
 
-// arrived takes a message. The stamp is what stamped has made.
+// arrived records a received message. stamp is a payload created by stamped.
 func (n *node) arrived(k kind, stamp []byte) {
 	if n.latencies != nil && k == n.pacedKind {
 		n.latencies = append(n.latencies, nanos()-int64(binary.LittleEndian.Uint64(stamp)))
@@ -85,7 +84,7 @@ type bench struct {
 	captured      []message
 }
 
-// readMessages reads what Capture has written: each message after its length as a big-endian u32.
+// readMessages reads a file written by Capture, in which each message has a big-endian uint32 length prefix.
 func readMessages(file string) (messages []message) {
 	rest, err := os.ReadFile(file)
 	fail(err)
@@ -96,7 +95,7 @@ func readMessages(file string) (messages []message) {
 	return messages
 }
 
-// loopbackBytes is the kernel's count, as in WireBytes; 0 where there is none.
+// loopbackBytes returns the kernel's loopback byte count, as in WireBytes, or 0 if it is unavailable.
 func loopbackBytes() float64 {
 	interfaces, _ := os.ReadFile("/proc/net/dev")
 	found := regexp.MustCompile(`(?m)^\s*lo:\s*(\d+)`).FindSubmatch(interfaces)
@@ -108,7 +107,7 @@ func loopbackBytes() float64 {
 	return bytes
 }
 
-// wire is the end of the line of a run that began at this count.
+// wire formats the wire bytes per message since the loopback count was start.
 func wire(start float64, count uint64) string {
 	bytes := loopbackBytes() - start
 	if bytes == 0 {
@@ -132,7 +131,7 @@ func (b *bench) msgApp(at int64) message {
 	return newMsgApp(first, b.entries, b.size, at)
 }
 
-// saturate sends n MsgApp as fast as the window lets it, and returns the seconds until all had arrived.
+// saturate sends n MsgApps as fast as the window allows and returns the seconds until all have arrived.
 func (b *bench) saturate(n uint64) float64 {
 	base := b.to.msgApps.load()
 	start := time.Now()
@@ -160,7 +159,7 @@ func (b *bench) warmUp(n uint64, seconds int) {
 	}
 }
 
-// arrivals counts messages, and wakes the one goroutine that waits at the count that it waits for.
+// arrivals counts messages and wakes a single waiting goroutine when the count reaches its target.
 type arrivals struct {
 	count, wakeAt uint64
 	wake          chan struct{}
@@ -195,8 +194,8 @@ func (a *arrivals) await(target uint64) {
 	}
 }
 
-// pace sends messages at a rate for as long as more says so, and returns their latencies, sorted. The load is an
-// open loop. Only a send that blocks holds later messages up, and that time is added to theirs (coordinated omission).
+// pace sends messages at a fixed rate while more returns true, and returns the sorted latencies. The load is open-loop.
+// Time spent in a blocking send is added to later messages to correct for coordinated omission.
 func (b *bench) pace(rate int, make func(int64) message, more func() bool) []int64 {
 	interval := time.Second / time.Duration(rate)
 	b.to.latencies = b.to.latencies[:0]
@@ -229,14 +228,14 @@ func cpuMicros() float64 {
 	return micros
 }
 
-// usage is the CPU time and the context switches of all threads so far, those that ended included.
+// usage returns the cumulative CPU time and context switches of all threads, including exited ones.
 func usage() (micros, switches float64) {
 	var u syscall.Rusage
 	fail(syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return float64(u.Utime.Sec+u.Stime.Sec)*1e6 + float64(u.Utime.Usec+u.Stime.Usec), float64(u.Nvcsw + u.Nivcsw)
 }
 
-// oneAtATime sends the next MsgApp when the last has arrived, for a time.
+// oneAtATime sends MsgApps for the given duration with one message in flight.
 func (b *bench) oneAtATime(seconds int) {
 	end := time.Now().Add(time.Duration(seconds) * time.Second)
 	for target := b.to.paced.load() + 1; time.Now().Before(end); target++ {
@@ -282,7 +281,7 @@ func main() {
 	t2, u2 := listen(receiver, to)
 	t1.AddPeer(receiver, []string{u2})
 	t2.AddPeer(sender, []string{u1})
-	// etcd does not say when its streams are attached.
+	// etcd does not signal when its streams are attached.
 	time.Sleep(1500 * time.Millisecond)
 	b := &bench{size: *size, entries: *entries, window: *window, from: t1, to: to}
 

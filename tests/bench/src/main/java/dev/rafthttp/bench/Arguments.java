@@ -3,7 +3,7 @@ package dev.rafthttp.bench;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** Refuses arguments with which no run is possible. */
+/** Validates command-line arguments. */
 final class Arguments {
     private Arguments() {}
 

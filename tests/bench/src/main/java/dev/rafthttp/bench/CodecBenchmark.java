@@ -28,8 +28,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The msgappv2 codec in the steady state, on AppEntries frames; an operation is one message. The encoder's batches are
- * dropped rather than written, and the decoder's input comes in pieces as large as a transport's reads.
+ * Benchmarks the msgappv2 codec on AppEntries frames in the steady state. One operation is one message. Encoded batches
+ * are discarded, and the decoder reads chunks of the same size as the transport.
  */
 @Fork(value = 1, jvmArgs = "-Xmx2g")
 @Warmup(iterations = 3, time = 1)
@@ -41,14 +41,14 @@ public class CodecBenchmark {
     static final int MESSAGES = 64;
     private static final int READ_BYTES = 64 << 10;
 
-    /** The size of the decoder's input, which is decoded again and again. */
+    /** Size of the input that the decoder processes repeatedly. */
     private static final int INPUT_BYTES = 16 << 20;
 
-    /** The number of entries in a message. */
+    /** Entries per message. */
     @Param({"1", "64"})
     public int entries;
 
-    /** The number of data bytes in an entry. */
+    /** Data bytes per entry. */
     @Param({"128", "4096", "1048576"})
     public int size;
 
@@ -71,11 +71,11 @@ public class CodecBenchmark {
                 Link.RECEIVER.value(), Link.SENDER.value(), FrameLimits.DEFAULT, MemoryBudget.unlimited());
     }
 
-    /** Makes the messages, whose entries share their data, and the decoder's input. */
+    /** Builds the messages and the decoder input. All messages share the same entry data. */
     @Setup
     public void prepare() {
         Message first = new MsgApps(Link.RECEIVER, entries, size).next(0);
-        // The first of the following messages continues where this one ends.
+        // Prime the codec state so that the following messages are encoded as AppEntries frames.
         messages.add(first.toBuilder().clearEntries().build());
         for (int i = 0; i < MESSAGES; i++) {
             long index = (long) i * entries;
@@ -111,7 +111,7 @@ public class CodecBenchmark {
         return bytes.toByteArray();
     }
 
-    /** Encodes into batches, as the transport does. */
+    /** Encodes messages into batches, as the transport does. */
     @Benchmark
     @OperationsPerInvocation(MESSAGES)
     public long encode() {
@@ -122,7 +122,7 @@ public class CodecBenchmark {
                 written += drop();
             }
         }
-        // As the transport, which clears what it has written: an empty batch would be taken for a small one.
+        // Like the transport, clear only nonempty batches. Clearing an empty one would count as a small batch.
         return batch.size() > 0 ? written + drop() : written;
     }
 
@@ -135,7 +135,7 @@ public class CodecBenchmark {
         return bytes;
     }
 
-    /** Decodes from reads, as the transport does. */
+    /** Decodes the input in read-sized chunks, as the transport does. */
     @Benchmark
     @OperationsPerInvocation(MESSAGES)
     public long decode() {
@@ -147,7 +147,7 @@ public class CodecBenchmark {
         return count.messages;
     }
 
-    /** Builds a message from new objects, and does nothing else. Decoding a message cannot allocate less than this. */
+    /** Copies messages without decoding them. This is the lower bound for the decoder's allocations. */
     @Benchmark
     @OperationsPerInvocation(MESSAGES)
     public Message rebuild() {

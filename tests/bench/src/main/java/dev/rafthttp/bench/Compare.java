@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Runs this transport and others in turn, each in its own process, and prints medians and ratios. */
+/** Runs rafthttp and alternative transports in turn, each in its own process, and prints medians and ratios. */
 @Command(
         name = "compare",
         description = "the transport beside its peers in turn; a Markdown table of medians and ratios",

@@ -11,7 +11,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** The options that say what carries the messages, and how. */
+/** Options that select and configure the transport. */
 final class LinkOptions {
     @Option(
             names = "--transport",
@@ -40,7 +40,7 @@ final class LinkOptions {
         return carrier;
     }
 
-    /** As {@link Carrier#open}. */
+    /** Opens the configured link. See {@link Carrier#open}. */
     Link open(Consumer<Message> received) {
         if (carrier != Carrier.RAFTHTTP) {
             return carrier.open(received);

@@ -8,9 +8,9 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options that every load between two members has. */
+/** Options shared by the two-member benchmarks. */
 final class LoadOptions {
-    /** The size of the time stamp in an entry. */
+    /** Each entry must be large enough to hold a timestamp. */
     private static final int LEAST_BYTES = Long.BYTES;
 
     @Mixin

@@ -7,10 +7,7 @@ import dev.rafthttp.raftpb.Message;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Makes copies of MsgApp that share no object with the original. It uses the same builders again. Belongs to one
- * thread.
- */
+/** Deep-copies MsgApp messages, reusing its builders. Not thread-safe. */
 final class MessageRebuilder {
     private final Message.Builder message = Message.newBuilder();
     private final Entry.Builder entry = Entry.newBuilder();

@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Measures how long heartbeats take on the message lane while MsgApp fill the other lane. */
+/** Measures heartbeat latency on the message lane while the msgapp lane is saturated. */
 @Command(
         name = "mixed",
         description = "latency of heartbeats while large MsgApp saturate the other lane",

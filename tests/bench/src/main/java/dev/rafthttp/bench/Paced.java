@@ -20,15 +20,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures what a MsgApp costs at the rate of a common cluster, which is too low for batches: the CPU time and the
- * context switches of all processes on its way, and how long it takes.
+ * Measures the latency, CPU time and context switches per MsgApp at a typical rate, which is too low for batching.
+ * Includes all processes on the message path.
  */
 @Command(
         name = "paced",
         description = "CPU time, context switches and latency of a message at a low rate",
         mixinStandardHelpOptions = true)
 final class Paced implements Callable<Integer> {
-    /** How long messages are sent at the rate, after the warm-up, before the measurement begins. */
+    /** Time spent at the target rate between warm-up and measurement. */
     private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @Spec
@@ -56,8 +56,7 @@ final class Paced implements Callable<Integer> {
             received.add();
         })) {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
-            // One message at a time, as fast as possible. This calls the code that the rate needs, so often that the
-            // JIT compiles it soon.
+            // Warm up at full speed with one message in flight, so that the JIT quickly compiles the unbatched path.
             new WindowedLoad(link, messages::next, received, 1).warmUp(16, load.warmUpSeconds());
             Consumer<Message> atOnce = message -> {
                 link.send(message);

@@ -17,9 +17,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures what a message and a peer cost as the number of peers grows. There is one sender, and all receivers are in
- * this process. Each connection makes two peers, one at each end, so a peer's heap is half of what a connection adds.
- * That includes the streams in both directions, but not the receiver's server. The threads are those of the sender.
+ * Measures the cost per message and per peer as the number of peers grows. One sender and all receivers run in this
+ * process.
+ *
+ * <p>A connection creates a peer at each end, so the heap per peer is half of the heap per connection. It includes the
+ * streams in both directions but not the receiver's server. Only the sender's threads are counted.
  */
 @Command(
         name = "peers",
@@ -64,7 +66,7 @@ final class Peers implements Callable<Integer> {
         runs.check(spec.commandLine());
         PrintWriter out = spec.commandLine().getOut();
         if (runs.isOnDemand()) {
-            // The first steps of a process mostly measure the JIT compiler, so they do not count as a run.
+            // The first pass mostly measures JIT compilation, so it does not count as a run.
             print(out, steps());
         }
         while (runs.next(out)) {
@@ -132,9 +134,6 @@ final class Peers implements Callable<Integer> {
                 .count();
     }
 
-    /**
-     * The result of a step: CPU time per message, the sender's threads, the heap per idle peer, and messages per second
-     * to all.
-     */
+    /** The result of one step: CPU time per message, sender threads, heap per idle peer, and total throughput. */
     private record Cost(int peers, double cpuMicros, long threads, long heapKiB, double messagesASecond) {}
 }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Measures how fast one member can send a captured stream to another, and in how many bytes. */
+/** Measures throughput and wire bytes while replaying a captured stream. */
 @Command(
         name = "replay",
         description = "messages per second and wire bytes of a captured stream",

@@ -34,7 +34,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Measures everything that the benchmark page shows, in one run, and writes that page. */
+/** Runs all benchmarks and generates the benchmark page. */
 @Command(
         name = "report",
         description = "measures for about 25 minutes, and writes docs/design/benchmarks.md with its charts",
@@ -43,7 +43,7 @@ final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
     private static final List<String> LARGE_HEAP = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
-    /** A JVM fills the heap that it is given, so memory is measured with a heap that fits the load. */
+    /** A JVM grows to its heap limit, so memory is measured with a heap sized for the load. */
     private static final List<String> SMALL_HEAP = List.of("-Xmx64m", "-XX:+UseSerialGC");
 
     private static final int WRITERS = 64;
@@ -129,7 +129,7 @@ final class Report implements Callable<Integer> {
                         new Bar("gRPC", false, table.median(StoreKind.MICRORAFT_GRPC, phase, Figure.WRITES))));
     }
 
-    /** Runs {@code writes}, which fills in its own section of the page, and returns its exit status. */
+    /** Runs the {@code writes} command, which updates its own section of the page, and returns its exit status. */
     private int measureGoStore() {
         List<String> arguments = new ArrayList<>(List.of("--rounds=" + rounds, "--out=" + docs));
         if (quick) {
@@ -142,7 +142,7 @@ final class Report implements Callable<Integer> {
         charts.add(new Chart(id, title, better, bars));
     }
 
-    /** A bar for each program that has taken part. */
+    /** Returns one bar per participating program. */
     private static List<Bar> bars(Comparison comparison, Metric metric, String ourLabel) {
         List<Bar> bars = new ArrayList<>();
         comparison

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The options that say how many runs a command makes, and whether each waits for a line on standard input. */
+/** Options that set the number of runs and whether each run waits for a line on standard input. */
 final class Runs {
     @Option(names = "--runs", description = "how many to print (default ${DEFAULT-VALUE})")
     private int runs;
@@ -25,7 +25,7 @@ final class Runs {
     private @Nullable BufferedReader input;
     private int begun;
 
-    /** @param runs the number of runs if the option is not given */
+    /** @param runs the default number of runs */
     Runs(int runs) {
         this.runs = runs;
     }
@@ -38,7 +38,7 @@ final class Runs {
         return onDemand;
     }
 
-    /** Waits until the next run may begin. Returns false if there is none. */
+    /** Waits until the next run may start. Returns false if there are no more runs. */
     boolean next(PrintWriter out) {
         if (begun == runs || onDemand && !isTold(out)) {
             return false;

@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Measures how many MsgApp per second one member can send to another, and what each costs. */
+/** Measures MsgApp throughput and CPU time per message between two members. */
 @Command(
         name = "throughput",
         description = "messages per second, and CPU time per message",

@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Measures what users of a replicated store see of the transport between its members. */
+/** Measures the effect of the transport on the write performance of a replicated store. */
 @Command(
         name = "writes",
         description = "writes to a replicated store over different transports; Markdown tables of medians",
@@ -111,7 +111,7 @@ final class Writes implements Callable<Integer> {
         return 0;
     }
 
-    /** Names everything that a reader needs to repeat the run. */
+    /** Returns a caption with the settings needed to reproduce the run. */
     private String caption() {
         String javaOptions = Stream.of("JAVA_OPTS", "RAFTHTTP_JAVA_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS")
                 .map(name -> System.getenv().getOrDefault(name, ""))

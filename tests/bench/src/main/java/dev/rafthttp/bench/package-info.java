@@ -1,4 +1,4 @@
-/** The command {@code rafthttp-bench}: each class with a {@code @Command} is one of its commands. */
+/** The {@code rafthttp-bench} command and its subcommands. */
 @NullMarked
 package dev.rafthttp.bench;
 

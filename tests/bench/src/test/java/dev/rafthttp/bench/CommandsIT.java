@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** The commands in runs too short to measure anything. */
+/** Smoke tests for the benchmark commands. */
 @Tag("bench")
 class CommandsIT {
     private static final String WIRE = OS.LINUX.isCurrentOs() ? "  wire [\\d.]+ B/msg" : "";
@@ -38,7 +38,7 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // which would be built by a build within this one
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
     void shouldPrintOneLineOfThroughputWhenRunOnce(Carrier carrier) {
         int status = run(("throughput --runs 1 --warm-up 0 --count 300 --window 16 --entries 2 --transport " + carrier)
                 .split(" "));
@@ -61,7 +61,7 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // which would be built by a build within this one
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
     void shouldPrintHeartbeatsAndRatesWhenRunMixed(Carrier carrier) {
         int status = run(("mixed --runs 1 --warm-up 0 --size 100000 --count 300 --transport " + carrier).split(" "));
 
@@ -71,8 +71,8 @@ class CommandsIT {
     }
 
     @ParameterizedTest
-    @EnabledOnOs(OS.LINUX) // which counts context switches
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // which would be built by a build within this one
+    @EnabledOnOs(OS.LINUX) // Context switch counts require Linux.
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
     void shouldPrintWhatAMessageTakesWhenPaced(Carrier carrier) {
         int status = run(("paced --runs 1 --warm-up 0 --seconds 1 --rate 200 --transport " + carrier).split(" "));
 
@@ -123,7 +123,7 @@ class CommandsIT {
     }
 
     @Test
-    @EnabledOnOs(OS.LINUX) // which counts context switches
+    @EnabledOnOs(OS.LINUX) // Context switch counts require Linux.
     void shouldCompareSidecarsWithEachOtherTransportWhenItWrites() {
         int status = run(
                 "writes",

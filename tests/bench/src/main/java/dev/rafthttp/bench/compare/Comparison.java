@@ -14,25 +14,25 @@ import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Collects the numbers that the programs print in one scenario, and makes the scenario's rows of the table. */
+/** Collects the program results for one scenario and formats them as table rows. */
 public final class Comparison {
 
-    /** What not every command, build and system measures. */
+    /** Metrics that are not available for every command, build or platform. */
     private static final Set<Metric> OPTIONAL = Set.of(Metric.WIRE, Metric.RESIDENT, Metric.SIDECAR_RESIDENT);
 
     private final Scenario scenario;
     private final List<String> programs;
 
-    /** For each program and number, the median of each round. */
+    /** Per-round medians by program and metric. */
     private final Map<Source, Map<Metric, List<Double>>> rounds = new HashMap<>();
 
-    /** @param programs the programs in the order of the columns, this project's first; some may have no numbers here */
+    /** @param programs the program names in column order, rafthttp first; not all need to run this scenario */
     public Comparison(Scenario scenario, List<String> programs) {
         this.scenario = scenario;
         this.programs = List.copyOf(programs);
     }
 
-    /** The header of the table. */
+    /** Returns the table header. */
     public static String header(List<String> programs) {
         StringBuilder header = new StringBuilder("| scenario | " + programs.get(0) + " |");
         StringBuilder rule = new StringBuilder("|---|---|");
@@ -47,19 +47,19 @@ public final class Comparison {
     }
 
     /**
-     * Adds the lines of one run of a program.
+     * Adds the output of one run.
      *
-     * @throws IllegalArgumentException if no line has the numbers of the scenario
+     * @throws IllegalArgumentException if a required metric is missing
      */
     void add(String program, List<String> lines) {
         add(program, Carrier.RAFTHTTP, lines);
     }
 
     /**
-     * Adds the lines of one run of ours.
+     * Adds the output of one run with the given carrier.
      *
-     * @param carrier the transport in process, or sidecars
-     * @throws IllegalArgumentException if no line has the numbers of the scenario
+     * @param carrier the in-process transport or sidecars
+     * @throws IllegalArgumentException if a required metric is missing
      */
     public void add(String program, Carrier carrier, List<String> lines) {
         List<Metric> needed = Row.metrics(scenario, carrier);
@@ -84,12 +84,14 @@ public final class Comparison {
         }
     }
 
-    /** Makes a row for each number: the median of all rounds, and the median ratio of ours to each other program's. */
+    /**
+     * Returns one row per metric, with the median of all rounds and the median ratio of rafthttp to each other program.
+     */
     public String rows() {
         return Row.of(scenario).stream().map(this::row).collect(Collectors.joining());
     }
 
-    /** The median of a program's rounds. Empty if it has not taken part, or has not measured that. */
+    /** Returns the median over a program's rounds, or empty if the program did not report the metric. */
     public OptionalDouble median(String program, Carrier carrier, Metric metric) {
         return medianOf(
                 rounds.getOrDefault(new Source(program, carrier), Map.of()).getOrDefault(metric, List.of()));
@@ -112,7 +114,7 @@ public final class Comparison {
                 .toString();
     }
 
-    /** {@code rafthttp 120, go 1,540}. */
+    /** Formats the wire bytes column, for example {@code rafthttp 120, go 1,540}. */
     private String wireBytes() {
         Row wire = new Row(scenario, Carrier.RAFTHTTP, Metric.WIRE);
         return programs.stream()
@@ -131,9 +133,7 @@ public final class Comparison {
         return medianOf(ratios);
     }
 
-    /**
-     * The number in a program's column. Ours has separate numbers with sidecars; other programs have only one.
-     */
+    /** Returns the per-round values for a cell. Only rafthttp has separate values for sidecar rows. */
     private List<Double> values(String program, Row row) {
         Source source = new Source(program, program.equals(programs.get(0)) ? row.carrier() : Carrier.RAFTHTTP);
         return rounds.getOrDefault(source, Map.of()).getOrDefault(row.metric(), List.of());
@@ -151,6 +151,6 @@ public final class Comparison {
         return values.isEmpty() ? OptionalDouble.empty() : OptionalDouble.of(Median.of(values));
     }
 
-    /** @param carrier what carried the messages of ours; it has no meaning for other programs */
+    /** @param carrier the carrier used by rafthttp; ignored for other programs */
     private record Source(String program, Carrier carrier) {}
 }

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A program that takes part in one scenario.
+ * A program configured for one scenario.
  *
- * @param carrier what carries the messages if the program is ours; otherwise {@link Carrier#RAFTHTTP}
- * @param options the options that choose this carrier
+ * @param carrier the carrier for rafthttp; always {@link Carrier#RAFTHTTP} for other programs
+ * @param options the command-line options that select the carrier
  */
 public record Contender(Program program, Carrier carrier, List<String> options) {
     public Contender {
@@ -16,9 +16,9 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
     }
 
     /**
-     * The programs that take part in a scenario, in the order of their turns.
+     * Returns the contenders for a scenario in execution order.
      *
-     * @param programs all programs, this project's first
+     * @param programs all programs, rafthttp first
      */
     public static List<Contender> of(Scenario scenario, List<Program> programs) {
         List<Contender> contenders = new ArrayList<>();
@@ -48,7 +48,7 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
         return new Contender(build, carrier, options);
     }
 
-    /** The name in files' names and on the terminal. */
+    /** Returns the name used in file names and console output. */
     @Override
     public String toString() {
         return carrier == Carrier.RAFTHTTP ? program.name() : program.name() + "-" + carrier;

@@ -14,11 +14,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The peers in Go, which are etcd's own transport. Each is built when it is first needed, if what it needs is installed. */
+/**
+ * The Go benchmark programs, which use etcd's transport. Each is built on first use if its prerequisites are installed.
+ */
 public enum GoPeer {
-    /** The newest, as {@code go.mod} says. */
+    /** The latest etcd release, as pinned in {@code go.mod}. */
     NEWEST("go"),
-    /** That of etcd 3.4, from Debian's sources. */
+    /** etcd 3.4, built from Debian's source package. */
     V3_4("go-3.4") {
         @Override
         List<String> files() {
@@ -43,7 +45,7 @@ public enum GoPeer {
         }
     };
 
-    /** Where Debian's golang-etcd-server-dev puts its sources. */
+    /** Install location of Debian's golang-etcd-server-dev package. */
     private static final Path GO_PATH = Path.of("/usr/share/gocode");
 
     private static final Path ETCD_3_4 = GO_PATH.resolve("src/go.etcd.io/etcd/etcdserver/api/rafthttp");
@@ -57,7 +59,7 @@ public enum GoPeer {
         this.label = label;
     }
 
-    /** The peer with this name, if it is one of these. */
+    /** Returns the Go peer with the given name, if any. */
     public static Optional<GoPeer> find(String name) {
         return Stream.of(values()).filter(peer -> peer.label.equals(name)).findFirst();
     }
@@ -67,9 +69,9 @@ public enum GoPeer {
     }
 
     /**
-     * The reason why it cannot be built here; empty if it can.
+     * Returns the reason why this peer cannot be built, or empty if it can.
      *
-     * @param module the directory of this module in the checkout
+     * @param module the directory of the bench module
      */
     public Optional<String> obstacle(Path module) throws IOException, InterruptedException {
         Path source = source(module);
@@ -81,7 +83,7 @@ public enum GoPeer {
         return hasGo ? missing(source) : Optional.of("there is no go on the PATH; install it");
     }
 
-    /** What is missing besides Go. */
+    /** Returns any missing prerequisite other than the {@code go} command. */
     Optional<String> missing(Path source) throws IOException, InterruptedException {
         int needed = minor(Files.readString(source.resolve("go.mod")));
         String installed = goVersion();
@@ -94,13 +96,13 @@ public enum GoPeer {
         return Command.of("go", "env", "GOVERSION").check().strip();
     }
 
-    /** The version of etcd whose transport it is. */
+    /** Returns the etcd version. */
     String etcd(Path source) throws IOException {
         Matcher matcher = ETCD.matcher(Files.readString(source.resolve("go.mod")));
         return matcher.find() ? matcher.group(1) : "of unknown version";
     }
 
-    /** What it is, for the caption of a table. */
+    /** Returns a description for table captions. */
     public String description(Path module) throws IOException, InterruptedException {
         return label + " is etcd " + etcd(source(module)) + " with " + goVersion();
     }
@@ -110,20 +112,20 @@ public enum GoPeer {
         return matcher.find() ? Integer.parseInt(matcher.group(1)) : 0;
     }
 
-    /** What {@code go build} compiles, in the directory of the sources. */
+    /** Returns the {@code go build} arguments, relative to the source directory. */
     List<String> files() {
         return List.of(".");
     }
 
-    /** What its build needs beyond the environment of this process. */
+    /** Returns additional environment variables for the build. */
     Map<String, String> environment() {
         return Map.of();
     }
 
     /**
-     * The program, built if it is older than its sources.
+     * Returns the path of the executable, rebuilding it if it is out of date.
      *
-     * @param module the directory of this module in the checkout
+     * @param module the directory of the bench module
      */
     public Path program(Path module) throws IOException, InterruptedException {
         Path source = source(module);
@@ -155,7 +157,7 @@ public enum GoPeer {
         return true;
     }
 
-    /** The first word of its lines, and its name in options and tables. */
+    /** Returns the name used in result lines, options and tables. */
     @Override
     public String toString() {
         return label;

@@ -7,30 +7,30 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One of the programs that are compared. It runs in its own process.
+ * A benchmark program that runs in its own process.
  *
- * @param name the first word of its lines
- * @param command the command that starts it, without the arguments of a scenario
+ * @param name the prefix of its result lines
+ * @param command the command line, without scenario arguments
  */
 public record Program(String name, List<String> command) {
     public Program {
         command = List.copyOf(command);
     }
 
-    /** Whether it is this project, which can also be run with sidecars. */
+    /** Returns whether this is rafthttp, which can also run with sidecars. */
     boolean isOurs() {
         return name.equals(Carrier.RAFTHTTP.toString());
     }
 
-    /** Whether it is one of etcd's transports. */
+    /** Returns whether this program uses etcd's transport. */
     public boolean isGo() {
         return GoPeer.find(name).isPresent();
     }
 
     /**
-     * Starts it, and returns when it waits for its first turn.
+     * Starts the program and waits for it to warm up.
      *
-     * @param errors the file that takes its standard error
+     * @param errors the file for standard error
      */
     public WarmProgram warm(List<String> arguments, File errors) throws IOException, InterruptedException {
         return new WarmProgram(name, with(arguments), errors);

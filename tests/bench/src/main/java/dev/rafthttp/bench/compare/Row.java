@@ -22,9 +22,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A row of the comparison's table: one number of a scenario.
+ * A row of the comparison table, showing one metric of a scenario.
  *
- * @param carrier what carries our messages: the transport in process, or sidecars
+ * @param carrier the in-process transport or sidecars
  */
 record Row(Scenario scenario, Carrier carrier, Metric metric) {
     static List<Row> of(Scenario scenario) {
@@ -35,7 +35,7 @@ record Row(Scenario scenario, Carrier carrier, Metric metric) {
                 .toList();
     }
 
-    /** The numbers that the lines of a scenario must have where a carrier carries the messages. */
+    /** Returns the metrics that a scenario must report for the given carrier. */
     static List<Metric> metrics(Scenario scenario, Carrier carrier) {
         return switch (scenario) {
             case THROUGHPUT_128, THROUGHPUT_128X64, REPLAY_100MBIT -> List.of(MESSAGES, CPU);
@@ -51,7 +51,7 @@ record Row(Scenario scenario, Carrier carrier, Metric metric) {
         };
     }
 
-    /** The text in the first column. */
+    /** Returns the row label. */
     String title() {
         String where = carrier == Carrier.SIDECAR ? " through two sidecars: " : ": ";
         return scenario.title() + where + metric.title();

@@ -18,22 +18,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the programs that are compared, and runs a scenario with each in turn.
+ * Builds the benchmark programs and runs scenarios on each in turn.
  *
- * @param javaOptions of each Java program
- * @param capture the stream to replay; null for the one that the benchmarks contain
- * @param quick whether each run takes only a moment, and measures nothing
- * @param progress gets each line of each program
+ * @param javaOptions the JVM options for the Java programs
+ * @param capture the stream to replay, or null for the bundled capture
+ * @param quick whether to shorten the runs to a smoke test
+ * @param progress receives the output of all programs
  */
 public record Runner(
         List<String> javaOptions, int rounds, @Nullable Path capture, boolean quick, PrintWriter progress) {
     private static final String MAIN = "dev.rafthttp.bench.Main";
     private static final Path MODULE = Checkout.resolve("tests/bench");
 
-    /** The captured stream, as the peers in Go read it. */
+    /** The captured stream in the format that the Go peers read. */
     private static final Path MESSAGES = MODULE.resolve("target/replay.bin");
 
-    /** Builds the programs. This project's is the first. A peer in Go that cannot be built here is left out. */
+    /** Builds and returns the programs, rafthttp first. Skips Go peers that cannot be built. */
     public List<Program> programs(List<Scenario> scenarios, List<String> peers)
             throws IOException, InterruptedException {
         if (scenarios.stream().anyMatch(Scenario::isReplay)) {
@@ -55,7 +55,7 @@ public record Runner(
         return programs;
     }
 
-    /** Runs the rounds. All processes live until the last round has ended, and only one of them works at a time. */
+    /** Runs all rounds. The processes remain alive between rounds, but only one is active at a time. */
     public Comparison run(Scenario scenario, List<Program> programs) throws IOException, InterruptedException {
         List<Contender> contenders = Contender.of(scenario, programs);
         Comparison comparison =
@@ -84,7 +84,7 @@ public record Runner(
         return comparison;
     }
 
-    /** The date, the machine and the versions, in one line. */
+    /** Returns a one-line summary of the date, machine and software versions. */
     public String machine(List<Program> programs) throws IOException, InterruptedException {
         StringBuilder peers = new StringBuilder();
         for (Program program : programs) {

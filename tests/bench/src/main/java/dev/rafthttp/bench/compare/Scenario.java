@@ -2,7 +2,7 @@ package dev.rafthttp.bench.compare;
 
 import java.util.List;
 
-/** A part of the comparison: a command with its arguments. */
+/** The benchmark commands that make up the comparison. */
 public enum Scenario {
     THROUGHPUT_128(
             "throughput-128",
@@ -46,32 +46,32 @@ public enum Scenario {
         return title;
     }
 
-    /** Whether no other program takes part. */
+    /** Returns whether only rafthttp runs this scenario. */
     boolean isOursAlone() {
         return this == PEERS;
     }
 
-    /** Whether our transport compresses. */
+    /** Returns whether rafthttp uses compression. */
     boolean isCompressed() {
         return this == RANDOM_4K || isReplay();
     }
 
-    /** Whether a captured stream is sent. */
+    /** Returns whether the scenario replays a captured stream. */
     public boolean isReplay() {
         return this == REPLAY || this == REPLAY_100MBIT;
     }
 
-    /** Whether each program runs on a {@link SlowLink}. */
+    /** Returns whether the programs run on a {@link SlowLink}. */
     public boolean hasSlowLink() {
         return this == REPLAY_100MBIT;
     }
 
-    /** Whether ours is also measured with sidecars. */
+    /** Returns whether rafthttp is also measured with sidecars. */
     public boolean isForSidecars() {
         return this == PACED;
     }
 
-    /** Whether another program takes part. */
+    /** Returns whether the given alternative runs this scenario. */
     boolean takes(String peer) {
         if (peer.equals(Variant.NO_CHECKSUMS.toString())) {
             return this == THROUGHPUT_128 || this == THROUGHPUT_1M;
@@ -87,9 +87,9 @@ public enum Scenario {
     }
 
     /**
-     * The arguments of one process.
+     * Returns the command-line arguments.
      *
-     * @param quick for a run of seconds that measures nothing but whether everything works
+     * @param quick whether to shorten the run to a smoke test
      */
     public List<String> arguments(boolean quick) {
         return List.of((quick ? quickly() : command).split(" "));
@@ -105,7 +105,7 @@ public enum Scenario {
         return quick + " --warm-up 0";
     }
 
-    /** The name that users write. */
+    /** Returns the command-line name. */
     @Override
     public String toString() {
         return label;

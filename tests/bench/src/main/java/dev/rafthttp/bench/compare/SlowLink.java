@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs a program in a network namespace of its own, whose loopback interface carries 100 Mbit/s for both directions together. */
+/**
+ * Runs a program in a private network namespace whose loopback interface is limited to 100 Mbit/s, shared by both
+ * directions.
+ */
 public final class SlowLink {
     private static final String SCRIPT = "PATH=$PATH:/usr/sbin:/sbin && ip link set lo mtu 1500 up"
             + " && tc qdisc add dev lo root tbf rate 100mbit burst 32kb latency 100ms && exec \"$@\"";
@@ -18,9 +21,9 @@ public final class SlowLink {
         return whole;
     }
 
-    /** The reason why there can be no such link here; empty if there can. */
+    /** Returns the reason why the link cannot be created, or empty if it can. */
     public static Optional<String> obstacle() {
-        // Through a shell, so that a missing unshare is a result too.
+        // Use a shell so that a missing unshare yields an exit status instead of an exception.
         List<String> trial = new ArrayList<>(List.of("sh", "-c", "\"$@\"", "sh"));
         trial.addAll(around(List.of("true")));
         Command.Result result = Command.of(trial).run();

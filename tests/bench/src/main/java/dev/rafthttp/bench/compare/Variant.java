@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** This build with a feature switched off. It takes part as a peer, so that a ratio shows what the feature costs. */
+/** rafthttp with one feature disabled. Comparing against it shows the cost of that feature. */
 public enum Variant {
     NO_CHECKSUMS("no-checksums", "--peer-checksums=off"),
     NO_COMPRESSION("no-compression", "--peer-compression=off");
@@ -25,7 +25,7 @@ public enum Variant {
         return List.of(option);
     }
 
-    /** Its name in options and tables. */
+    /** Returns the name used in options and tables. */
     @Override
     public String toString() {
         return label;

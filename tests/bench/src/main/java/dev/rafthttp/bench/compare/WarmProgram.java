@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A program that has been started and warmed up. It makes a run whenever it is told to, and is idle between runs. */
+/** A warmed-up benchmark process that performs runs on demand and is otherwise idle. */
 public final class WarmProgram implements AutoCloseable {
     static final Duration END_LIMIT = Duration.ofSeconds(30);
 
@@ -25,11 +25,11 @@ public final class WarmProgram implements AutoCloseable {
     private final Writer input;
 
     /**
-     * Starts the program, and returns when it is ready.
+     * Starts the program and waits until it is ready.
      *
-     * @param command that prints {@link Lines#READY} and waits for a line before each run
-     * @param errors the file that takes its standard error
-     * @throws IOException if it cannot be started, or ends before it is ready
+     * @param command a command that prints {@link Lines#READY} and reads a line before each run
+     * @param errors the file for standard error
+     * @throws IOException if the program cannot be started or exits before it is ready
      */
     WarmProgram(String name, List<String> command, File errors) throws IOException, InterruptedException {
         this.name = name;
@@ -49,11 +49,11 @@ public final class WarmProgram implements AutoCloseable {
     }
 
     /**
-     * Tells it to make a run, and waits for the end of the run.
+     * Triggers one run and waits for it to finish.
      *
-     * @param shown is given each line as it comes
-     * @return the lines it printed, and those of {@link ResidentMemory}
-     * @throws IOException if it ends before it is ready for the next
+     * @param shown receives each result line
+     * @return the program's output, followed by the {@link ResidentMemory} lines
+     * @throws IOException if the program exits before it is ready for the next run
      */
     public List<String> run(Consumer<String> shown) throws IOException, InterruptedException {
         input.write('\n');
@@ -75,7 +75,7 @@ public final class WarmProgram implements AutoCloseable {
         throw new IOException(name + " ended with status " + process.awaitExit(END_LIMIT) + "; see " + errors);
     }
 
-    /** Ends the program, by closing its standard input. */
+    /** Stops the program by closing its standard input. */
     @Override
     public void close() throws IOException {
         try (process) {

@@ -1,4 +1,4 @@
-/** Runs several programs in the same scenario, and makes the table of their numbers. */
+/** Runs several programs through the same scenarios and tabulates the results. */
 @NullMarked
 package dev.rafthttp.bench.compare;
 

@@ -28,8 +28,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A transport on gRPC: one stream of messages to each peer, without queues and reports. A stream that breaks is not opened
- * again, because here all members live until the end.
+ * A minimal gRPC transport with one stream per peer and no queues or failure reports. Broken streams are not reopened
+ * because members never restart during a benchmark.
  */
 final class GrpcPeers implements PeerLink {
     private static final String SERVICE = "raft";
@@ -45,8 +45,8 @@ final class GrpcPeers implements PeerLink {
     private final Map<Long, StreamObserver<Message>> streams = new HashMap<>();
 
     /**
-     * @param port where to listen on loopback
-     * @param peers the ports of the others
+     * @param port the loopback port to listen on
+     * @param peers the peer ports by member ID
      */
     GrpcPeers(int port, Map<MemberId, Integer> peers, RaftCallback callback) {
         server = NettyServerBuilder.forAddress(address(port))
@@ -64,7 +64,7 @@ final class GrpcPeers implements PeerLink {
             streams.put(
                     peer.value(),
                     ClientCalls.asyncBidiStreamingCall(
-                            // Members do not start at the same time.
+                            // The peer may not have started yet.
                             channel.newCall(METHOD, CallOptions.DEFAULT.withWaitForReady()), new Responses()));
         });
     }
@@ -119,14 +119,14 @@ final class GrpcPeers implements PeerLink {
 
         @Override
         public void onError(Throwable closed) {
-            // The other member ends first.
+            // Expected when the peer shuts down first.
         }
 
         @Override
         public void onCompleted() {}
     }
 
-    /** The direction back, which is not used. */
+    /** Observes the unused response stream. */
     private static final class Responses implements StreamObserver<Message> {
         @Override
         public void onError(Throwable cause) {

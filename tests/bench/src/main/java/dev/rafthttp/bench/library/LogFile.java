@@ -23,8 +23,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The log of a MicroRaft member as the other libraries have theirs: entries are appended to a file, which is forced to the disk
- * before they count. Nobody reads it, because no member is started twice.
+ * A write-only MicroRaft log that appends entries to a file and syncs it on flush, for parity with other Raft
+ * libraries. The log is never read because members do not restart.
  */
 final class LogFile implements MemberDisk, Closeable {
     private final RaftpbMapping mapping;
@@ -70,13 +70,13 @@ final class LogFile implements MemberDisk, Closeable {
 
     @Override
     public void persistSnapshotChunk(SnapshotChunk chunk) {
-        // The map is small, and the other libraries take no snapshots in so short a time.
+        // Skipped for parity: the state is small, and other libraries do not snapshot in such a short run.
     }
 
     @Override
     public void truncateLogEntriesFrom(long indexInclusive) {}
 
-    /** Begins the file anew, which would otherwise grow by gigabytes. */
+    /** Truncates the file, which would otherwise grow by gigabytes. */
     @Override
     public void truncateLogEntriesUntil(long indexInclusive) throws IOException {
         file.truncate(0);

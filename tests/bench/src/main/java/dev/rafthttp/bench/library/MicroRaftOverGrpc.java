@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** MicroRaft with a transport on gRPC as its users write it themselves. */
+/** MicroRaft over a typical hand-written gRPC transport. */
 public final class MicroRaftOverGrpc extends MicroRaftStore {
 
     public MicroRaftOverGrpc(Path folder, List<Integer> ports) throws IOException {

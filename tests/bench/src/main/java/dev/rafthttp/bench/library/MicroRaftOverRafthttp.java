@@ -9,7 +9,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 
-/** MicroRaft with this project's transport. */
+/** MicroRaft over rafthttp. */
 public final class MicroRaftOverRafthttp extends MicroRaftStore {
     private static final String LOOPBACK = "127.0.0.1";
 

@@ -17,7 +17,7 @@ import java.util.Random;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
-/** Three members of the demo's store, which is on MicroRaft, with their logs on disk. */
+/** A three-member cluster of the demo's MicroRaft store, with logs on disk. */
 abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
     static final ClusterId CLUSTER = new ClusterId(1);
     private static final int MEMBERS = 3;
@@ -25,7 +25,7 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
     private final List<KvNode> nodes = new ArrayList<>();
     private final List<LogFile> logs = new ArrayList<>();
 
-    /** Starts the members, which elect a leader by themselves. */
+    /** Starts the members without waiting for a leader. */
     final void start(Path folder, List<Integer> ports) throws IOException {
         List<MemberId> members =
                 IntStream.range(0, MEMBERS).mapToObj(MicroRaftStore::member).toList();
@@ -40,23 +40,23 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
                     log,
                     callback -> link(index, ports, callback),
                     removed -> {},
-                    // So that no two want to be elected at the same time.
+                    // Distinct seeds prevent simultaneous elections.
                     new Random(i));
             nodes.add(node);
             node.start();
         }
     }
 
-    /** The ID of the member with this number, from 0. */
+    /** Returns the member ID for a zero-based index. */
     static MemberId member(int index) {
         return new MemberId(index + 1L);
     }
 
     /**
-     * Makes the link between a member and its peers.
+     * Creates the link between a member and its peers.
      *
-     * @param index the member's number, from 0
-     * @param ports where each member has to listen on loopback
+     * @param index the zero-based member index
+     * @param ports the loopback ports of all members
      */
     abstract PeerLink link(int index, List<Integer> ports, RaftCallback callback);
 

@@ -1,4 +1,4 @@
-/** MicroRaft with two transports, to compare what a write takes with it and with other Raft libraries. */
+/** Runs MicroRaft over rafthttp and over gRPC to compare write performance. */
 @NullMarked
 package dev.rafthttp.bench.library;
 

@@ -4,23 +4,21 @@ import dev.rafthttp.raftpb.Message;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/** What carries the messages of a run. The line of the run begins with its name. */
+/** The transport under test. Its name prefixes each result line. */
 public enum Carrier {
-    /** This project's transport. */
+    /** The rafthttp library, in process. */
     RAFTHTTP,
-    /** grpc-java, with a bidirectional stream for each lane, on one HTTP/2 connection. */
+    /** grpc-java with one bidirectional stream per lane on a single HTTP/2 connection. */
     GRPC,
-    /** A plain socket for each lane, with this project's codec. No transport over TCP can be much faster. */
+    /** One plain socket per lane with rafthttp's codec. Approximates the upper bound for any TCP transport. */
     TCP,
-    /**
-     * Two {@code bin/rafthttp sidecar}, each in its own process. The costs of these processes are counted separately.
-     */
+    /** Two {@code bin/rafthttp sidecar} processes, whose resource use is reported separately. */
     SIDECAR;
 
     /**
      * Opens both ends of a link.
      *
-     * @param received given each message, on the thread that reads it
+     * @param received receives each message on the reader thread
      */
     public Link open(Consumer<Message> received) {
         return switch (this) {

@@ -4,7 +4,7 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.raftpb.Message;
 import java.util.function.Consumer;
 
-/** Gives each message of a bare stream to the load; nobody writes link heartbeats there. */
+/** Passes decoded messages to a consumer. The raw streams never contain link heartbeats. */
 record Delivery(Consumer<Message> received) implements FrameDecoder.FrameSink {
     @Override
     public boolean message(Message message, int encodedBytes) {

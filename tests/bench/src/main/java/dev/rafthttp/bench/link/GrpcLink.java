@@ -22,14 +22,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A grpc-java server and a channel to it, without TLS, over Netty. Each lane is a bidirectional stream of Raft's
- * messages. The options are the fastest ones: callbacks run on Netty's threads, and not on others.
+ * A plaintext grpc-java server and channel on Netty, with one bidirectional stream per lane. Uses direct executors for
+ * maximum throughput.
  */
 final class GrpcLink implements Link {
-    /** Above the largest message that is sent. */
+    /** Exceeds the largest benchmark message. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
-    /** The first window of flow control. It is large, because otherwise it would still grow during a run. */
+    /** Initial flow control window, large enough that it does not grow during a run. */
     private static final int WINDOW_BYTES = 1 << 20;
 
     private static final String SERVICE = "raft";
@@ -83,7 +83,7 @@ final class GrpcLink implements Link {
 
     @Override
     public void flush() {
-        // gRPC writes by itself as soon as it can.
+        // gRPC flushes automatically.
     }
 
     @Override
@@ -109,7 +109,7 @@ final class GrpcLink implements Link {
 
         @Override
         public void onError(Throwable cause) {
-            // The link was closed; a run that loses messages says so itself.
+            // Expected on close. The load generator reports any lost messages.
         }
 
         @Override
@@ -118,7 +118,7 @@ final class GrpcLink implements Link {
         }
     }
 
-    /** The direction back, which is not used. */
+    /** Observes the unused response stream. */
     private static final class Responses implements StreamObserver<Message> {
         @Override
         public void onNext(Message message) {
@@ -127,7 +127,7 @@ final class GrpcLink implements Link {
 
         @Override
         public void onError(Throwable cause) {
-            // The link was closed; a run that loses messages says so itself.
+            // Expected on close. The load generator reports any lost messages.
         }
 
         @Override

@@ -15,14 +15,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/** This project's transport: one member that sends, and members that receive. */
+/** A rafthttp link from one sender to one or more receivers. */
 public final class RafthttpLink implements Link {
     private static final ClusterId CLUSTER = new ClusterId(1);
     private static final int LANES = 2;
 
     /**
-     * The timeout of streams and dials where there are several receivers. Their threads share the processors with the sender's few,
-     * which may then stand still for seconds, and a stream that is cut loses messages. Heartbeats are as frequent as ever.
+     * Stream and dial timeout with multiple receivers. The receiver threads can starve the sender for seconds, and a
+     * stream timeout would lose messages. The heartbeat interval is unchanged.
      */
     private static final Duration CROWDED_TIMEOUT = Duration.ofSeconds(15);
 
@@ -30,9 +30,9 @@ public final class RafthttpLink implements Link {
     private final List<JettyRaftTransport> receivers = new ArrayList<>();
 
     /**
-     * Starts the members, which do not know each other until {@link #connect}.
+     * Starts the members without connecting them. See {@link #connect}.
      *
-     * @param count how many receive, their IDs from {@link #RECEIVER}'s on
+     * @param count the number of receivers, which get consecutive IDs starting at {@link #RECEIVER}
      */
     public RafthttpLink(int count, Consumer<Message> received) {
         this(count, received, builder -> {});
@@ -46,9 +46,9 @@ public final class RafthttpLink implements Link {
     }
 
     /**
-     * Connects one sender with one receiver.
+     * Connects one sender to one receiver.
      *
-     * @param settings changes the defaults of both
+     * @param settings customizes both transports
      */
     public static RafthttpLink pair(Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
         RafthttpLink link = new RafthttpLink(1, received, settings);
@@ -57,8 +57,8 @@ public final class RafthttpLink implements Link {
     }
 
     /**
-     * Makes the sender and each receiver peers, and returns when all streams are attached. One receiver joins after the other:
-     * hundreds of members that dial at once, with code that is not compiled yet, need more than one small machine has.
+     * Connects the sender to each receiver and waits until all streams are attached. Receivers join one at a time
+     * because hundreds of simultaneous dials on a cold JVM would overload a small machine.
      */
     public void connect() {
         for (int i = 0; i < receivers.size(); i++) {
@@ -100,7 +100,7 @@ public final class RafthttpLink implements Link {
 
     @Override
     public void flush() {
-        // The transport writes by itself as soon as it can.
+        // The transport flushes automatically.
     }
 
     @Override
@@ -123,7 +123,7 @@ public final class RafthttpLink implements Link {
 
         @Override
         public void reportUnreachable(MemberId id) {
-            // At the end, one of the two closes first. A run that loses messages reports that itself.
+            // Expected on close. The load generator reports any lost messages.
         }
 
         @Override

@@ -23,9 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two nodes, both in this process, each with a sidecar that is a process of its own: what the one posts, as the frames of one
- * long chunked body, the other reads as one long response. The CPU time of a run is that of the nodes, without the sidecars,
- * which {@link #processes} names.
+ * Two nodes in this process, connected through two sidecar processes. The sender writes frames to a chunked request,
+ * and the receiver reads them from a streaming response. The CPU time of a run excludes the sidecars, which are
+ * available from {@link #processes}.
  */
 final class SidecarLink implements Link {
 
@@ -47,7 +47,7 @@ final class SidecarLink implements Link {
         receiver = new SidecarProcess(1, peers);
         try {
             receiver.awaitListening();
-            // HTTP/1.0, so that the response is the bytes until its end, without chunks.
+            // Use HTTP/1.0 to get an unchunked response.
             response = request(receiver.node(), "GET /v1/messages HTTP/1.0\r\n\r\n");
             sender.awaitAttached();
             post = request(
@@ -96,7 +96,7 @@ final class SidecarLink implements Link {
                 String size = Integer.toHexString(piece.remaining()) + "\r\n";
                 ByteBuffer end = ByteBuffer.wrap(END_OF_LINE);
                 ByteBuffer[] chunk = {ByteBuffer.wrap(size.getBytes(StandardCharsets.US_ASCII)), piece, end};
-                // In one call, as HTTP clients do. Three would wake the sidecar up to three times per message.
+                // Use one gathering write, as HTTP clients do. Separate writes could wake the sidecar three times.
                 while (end.hasRemaining()) {
                     post.write(chunk);
                 }
@@ -117,7 +117,7 @@ final class SidecarLink implements Link {
                 decoder.decode(buffer.flip(), sink);
             }
         } catch (ClosedChannelException e) {
-            // The link was closed; a run that loses messages says so itself.
+            // Expected on close. The load generator reports any lost messages.
         } catch (IOException e) {
             throw new UncheckedIOException("the sidecar has ended the response", e);
         }

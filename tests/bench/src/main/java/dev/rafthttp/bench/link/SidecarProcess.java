@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** A {@code bin/rafthttp sidecar} of this checkout, and the URL of its HTTP API. */
+/** A {@code bin/rafthttp sidecar} process started from this checkout. */
 public final class SidecarProcess implements AutoCloseable {
     private static final Path CHECKOUT_LAUNCHER = Checkout.resolve("bin/rafthttp");
     private static final Duration BUILD_LIMIT = Duration.ofMinutes(20);
@@ -28,12 +28,12 @@ public final class SidecarProcess implements AutoCloseable {
 
     private final URI node = FreeUrls.next();
 
-    /** Its own directory, because several pairs may run at the same time. */
+    /** A private working directory, because several pairs may run concurrently. */
     private final TemporaryDirectory directory = TemporaryDirectory.create();
 
     private final ChildProcess process;
 
-    /** Starts the sidecar of one member, as {@link #command} describes it. */
+    /** Starts the sidecar for one member. See {@link #command}. */
     SidecarProcess(int index, List<URI> peers) {
         process = command(CHECKOUT_LAUNCHER, index, peers, node)
                 .in(directory.path())
@@ -41,10 +41,10 @@ public final class SidecarProcess implements AutoCloseable {
     }
 
     /**
-     * The command line of one member's sidecar.
+     * Returns the command that starts a member's sidecar.
      *
-     * @param peers the peer URLs of all members, whose IDs count from 1
-     * @param api where it listens for its node
+     * @param peers the peer URLs of all members, in member ID order starting at 1
+     * @param api the node API URL
      */
     public static Command command(Path launcher, int index, List<URI> peers, URI api) {
         List<Object> words = new ArrayList<>(List.of(
@@ -64,18 +64,18 @@ public final class SidecarProcess implements AutoCloseable {
         return process.process().toHandle();
     }
 
-    /** Where the node reaches its API. */
+    /** Returns the node API URL. */
     public URI node() {
         return node;
     }
 
-    /** Waits until both streams to its peer are open. */
+    /** Waits until both streams to the peer are attached. */
     void awaitAttached() {
         awaitStatus(
                 "streams", status -> ATTACHED_LANES.matcher(status).results().count() == LANES);
     }
 
-    /** Waits until its API responds. */
+    /** Waits until the node API responds. */
     void awaitListening() {
         awaitStatus("API", status -> true);
     }
@@ -101,12 +101,12 @@ public final class SidecarProcess implements AutoCloseable {
         }
     }
 
-    /** Builds the distribution if it is older than its sources, so that no measurement includes that. */
+    /** Rebuilds the distribution if it is out of date, so that measurements exclude the build. */
     public static void build() {
         Command.of(CHECKOUT_LAUNCHER, "sidecar", "--help").timeout(BUILD_LIMIT).check();
     }
 
-    /** Installs this checkout's distribution as a deployment does, with a start-up cache, and returns its launcher. */
+    /** Installs the distribution with a startup cache, as in production, and returns the launcher path. */
     public static Path install() {
         build();
         Path home = Checkout.resolve("tests/bench/target/rafthttp");

@@ -24,9 +24,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A plain blocking socket for each lane, with this project's codec at both ends. No transport over TCP can be much
- * faster. The sending thread itself writes, when its batch is full or before it waits. Each socket has a thread that
- * reads it.
+ * One blocking socket per lane with rafthttp's codec, as an upper bound for TCP transports. The sending thread writes
+ * directly when the batch is full or on flush. Each socket has a reader thread.
  */
 final class TcpLink implements Link {
     private final Lane msgApps;
@@ -73,9 +72,9 @@ final class TcpLink implements Link {
         others.close();
     }
 
-    /** One socket pair. All but reading belongs to the sending thread. */
+    /** One socket pair. Everything except reading is confined to the sending thread. */
     private static final class Lane {
-        /** Smaller batches need more system calls, and larger ones do not fit into the processor's cache. */
+        /** Smaller reads need more system calls, and larger ones do not fit in the CPU cache. */
         private static final int READ_BYTES = 128 << 10;
 
         private final SocketChannel out;
@@ -122,7 +121,7 @@ final class TcpLink implements Link {
                     decoder.decode(buffer.flip(), sink);
                 }
             } catch (ClosedChannelException e) {
-                // The link was closed; a run that loses messages says so itself.
+                // Expected on close. The load generator reports any lost messages.
             } catch (IOException e) {
                 throw new UncheckedIOException("the socket is broken", e);
             }

@@ -7,10 +7,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A directory for the files of a process, which is deleted with all that is in it. */
+/** A temporary directory that is deleted recursively on close. */
 public record TemporaryDirectory(Path path) implements AutoCloseable {
 
-    /** Creates one in the system's temporary directory. */
+    /** Creates a directory under {@code java.io.tmpdir}. */
     public static TemporaryDirectory create() {
         return in(Path.of(System.getProperty("java.io.tmpdir")));
     }

@@ -1,4 +1,4 @@
-/** What carries messages from one member to another: this transport, gRPC, bare TCP, or two sidecars. */
+/** The transports under test: rafthttp, gRPC, plain TCP, and a pair of sidecars. */
 @NullMarked
 package dev.rafthttp.bench.link;
 

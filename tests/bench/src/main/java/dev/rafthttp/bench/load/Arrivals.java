@@ -4,13 +4,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the messages that have arrived, and wakes the sending thread at the count that it waits for. One thread waits. */
+/** Counts received messages and unparks a single waiting thread when the count reaches its target. */
 public final class Arrivals {
     private final AtomicLong count = new AtomicLong();
     private volatile @Nullable Thread waiter;
     private volatile long wakeAt = -1;
 
-    /** Counts one message. Any thread. */
+    /** Counts one message. May be called from any thread. */
     public void add() {
         if (count.incrementAndGet() == wakeAt) {
             LockSupport.unpark(waiter);
@@ -22,8 +22,9 @@ public final class Arrivals {
     }
 
     /**
-     * Has the calling thread unparked at this count, and returns whether it is reached already. No wake-up is lost: the target
-     * is written before the count is read, and {@link #add} does the reverse.
+     * Registers the calling thread to be unparked at the target count and returns whether the target is already
+     * reached. Wakeups cannot be lost: this method writes the target before reading the count, and {@link #add} writes
+     * the count before reading the target.
      */
     boolean signalAt(long target) {
         waiter = Thread.currentThread();
@@ -31,7 +32,7 @@ public final class Arrivals {
         return count.get() >= target;
     }
 
-    /** Parks until the count is reached or the time is over, and returns how many are missing. */
+    /** Parks until the target is reached or the timeout expires, and returns the number of missing messages. */
     long await(long target, long nanos) {
         long end = System.nanoTime() + nanos;
         for (long left = nanos; !signalAt(target) && left > 0; left = end - System.nanoTime()) {

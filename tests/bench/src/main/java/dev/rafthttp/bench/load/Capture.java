@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of a captured msgappv2 stream, from the sender of a link to its receiver, over and over. Belongs to the sending thread. */
+/**
+ * Cycles through the messages of a captured msgappv2 stream, readdressed to the link's members. Confined to the sending
+ * thread.
+ */
 public final class Capture {
     private final List<Message> messages = new ArrayList<>();
     private int next;
@@ -27,8 +30,8 @@ public final class Capture {
     /**
      * Reads all messages into memory.
      *
-     * @param file the body of a stream without blocks; null for the Kubernetes corpus
-     * @throws IOException if it cannot be read, or has no message
+     * @param file a stream body without block framing, or null for the Kubernetes corpus
+     * @throws IOException if the file cannot be read or contains no messages
      */
     public Capture(@Nullable Path file) throws IOException {
         try (InputStream in = file == null
@@ -48,7 +51,7 @@ public final class Capture {
         return message;
     }
 
-    /** Writes the messages for the peer in Go: each one whole, after its length as a big-endian u32. */
+    /** Writes the messages in the Go peer's format, each with a big-endian 32-bit length prefix. */
     public void write(Path file) throws IOException {
         try (DataOutputStream out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file)))) {
             for (Message message : messages) {
@@ -70,7 +73,7 @@ public final class Capture {
 
         @Override
         public void linkHeartbeat() {
-            // Each transport writes its own.
+            // Skipped because each transport generates its own link heartbeats.
         }
     }
 }

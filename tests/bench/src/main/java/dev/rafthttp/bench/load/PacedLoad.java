@@ -9,9 +9,9 @@ import java.util.function.LongFunction;
 import org.HdrHistogram.Histogram;
 
 /**
- * Sends messages over a link at a rate, and records how long each took to arrive. The load is an open loop: it does not
- * wait for arrivals, so a stall delays real messages, and none is made up for it. Only a send that blocks holds later
- * messages up, and that time is added to theirs (coordinated omission).
+ * Sends messages at a fixed rate and records their latency. The load is open-loop, so a stall delays real messages and
+ * no synthetic samples are needed. Time spent in a blocking send is added to later messages to correct for coordinated
+ * omission.
  */
 public final class PacedLoad {
     private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -19,37 +19,37 @@ public final class PacedLoad {
     private final long intervalNanos;
     private final Arrivals received = new Arrivals();
 
-    /** Written by the thread that reads the lane; read and reset by the sender while nothing is on its way. */
+    /** Written by the reader thread. The sender reads and resets it only while no messages are in flight. */
     private final Histogram histogram = new Histogram(3);
 
-    /** @param rate messages a second, 1 or more */
+    /** @param rate messages per second, at least 1 */
     public PacedLoad(int rate) {
         this.intervalNanos = TimeUnit.SECONDS.toNanos(1) / rate;
     }
 
-    /** True for some time from now on. */
+    /** Returns a condition that is true for the given duration, starting now. */
     public static BooleanSupplier until(long nanos) {
         long end = System.nanoTime() + nanos;
         return () -> System.nanoTime() - end < 0;
     }
 
-    /** True for a number of messages. */
+    /** Returns a condition that is true for the first {@code count} calls. */
     public static BooleanSupplier times(long count) {
         long[] left = {count};
         return () -> left[0]-- > 0;
     }
 
-    /** Takes a message from the link, on the thread that reads it. */
+    /** Records a received message. Called on the reader thread. */
     public void arrived(Message message) {
         histogram.recordValue(Math.max(0, System.nanoTime() - MsgApps.nanosOf(message)));
         received.add();
     }
 
     /**
-     * Sends for as long as {@code more} says so, then waits until all have arrived.
+     * Sends messages while {@code more} returns true, then waits for all of them to arrive.
      *
-     * @param link sends one message at once
-     * @throws IllegalStateException if some have not 10 s after the last was sent
+     * @param link sends one message immediately
+     * @throws IllegalStateException if messages are still missing 10 s after the last send
      */
     public Histogram run(Consumer<Message> link, LongFunction<Message> messages, BooleanSupplier more) {
         histogram.reset();

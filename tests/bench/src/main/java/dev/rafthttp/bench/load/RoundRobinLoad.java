@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sends one message to each of many receivers, again and again. Each receiver has its own window. If the window is
- * full, the receiver is left out, like a follower that Raft's flow control has paused, so it does not delay the others.
- * All methods but {@link #arrived} belong to the sending thread.
+ * Sends messages to many receivers in round-robin order. A receiver with a full window is skipped, like a follower
+ * paused by Raft's flow control, so it does not delay the others. All methods except {@link #arrived} are confined to
+ * the sending thread.
  */
 public final class RoundRobinLoad {
     private final List<MsgApps> messages = new ArrayList<>();
@@ -19,8 +19,8 @@ public final class RoundRobinLoad {
     private final long window;
 
     /**
-     * @param peers whose IDs follow each other from {@link Link#RECEIVER}'s on
-     * @param window messages that may be on the way to each
+     * @param peers the number of receivers, which have consecutive IDs starting at {@link Link#RECEIVER}
+     * @param window the maximum number of in-flight messages per receiver
      */
     public RoundRobinLoad(int peers, int size, long window) {
         this.window = window;
@@ -30,12 +30,12 @@ public final class RoundRobinLoad {
         }
     }
 
-    /** Takes a message from the link, on the thread that reads it. */
+    /** Records a received message. Called on the reader thread. */
     public void arrived(Message message) {
         received.get((int) (message.getTo() - Link.RECEIVER.value())).add();
     }
 
-    /** As {@link WindowedLoad#warmUp}. */
+    /** See {@link WindowedLoad#warmUp}. */
     public void warmUp(Link link, long count, int seconds) {
         List<WindowedLoad> loads = loads(link);
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
@@ -45,11 +45,11 @@ public final class RoundRobinLoad {
     }
 
     /**
-     * Sends as many messages to each receiver as to the others and waits until all have arrived.
+     * Distributes messages evenly across the receivers and waits until all have arrived.
      *
-     * @param count of all together
-     * @return the seconds it took
-     * @throws IllegalStateException if some do not arrive
+     * @param count the total number of messages
+     * @return the elapsed time in seconds
+     * @throws IllegalStateException if messages are lost
      */
     public double run(Link link, long count) {
         return run(loads(link), count);
@@ -76,7 +76,7 @@ public final class RoundRobinLoad {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** The windows of all remaining receivers are full. Parks until one of them is to be refilled; may return sooner. */
+    /** Parks until one of the full windows can be refilled. May return spuriously. */
     private static void awaitAnyRefill(List<WindowedLoad> loads, long[] left, long giveUp) {
         for (int i = 0; i < left.length; i++) {
             if (left[i] > 0 && loads.get(i).signalAtRefill()) {
@@ -86,7 +86,7 @@ public final class RoundRobinLoad {
         LockSupport.parkNanos(giveUp - System.nanoTime());
     }
 
-    /** Sends one message to each receiver whose window is not full. Returns the number of messages. */
+    /** Sends one message to each receiver whose window is open and returns the number sent. */
     private static long sendInTurn(List<WindowedLoad> loads, long[] left) {
         long sent = 0;
         for (int i = 0; i < left.length; i++) {
@@ -99,7 +99,9 @@ public final class RoundRobinLoad {
         return sent;
     }
 
-    /** Made while nothing is on the way, when their counts begin at the receivers'. */
+    /**
+     * Creates the per-receiver loads. No messages may be in flight, because each load starts from the received count.
+     */
     private List<WindowedLoad> loads(Link link) {
         List<WindowedLoad> loads = new ArrayList<>();
         for (int i = 0; i < messages.size(); i++) {

@@ -5,14 +5,12 @@ import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
-/**
- * Sends messages over a link as fast as they arrive, with a bounded number on the way. Belongs to the sending thread.
- */
+/** Sends messages as fast as possible with a bounded number in flight. Confined to the sending thread. */
 public final class WindowedLoad {
-    /** If no message arrives for this time, the missing ones count as lost. */
+    /** Messages that do not arrive within this timeout count as lost. */
     static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(100);
 
-    /** A full window is refilled when this fraction of it is free, so that the receiver does not wake the sender for each message. */
+    /** A full window is refilled only once this fraction of it is free, which avoids a wakeup per message. */
     private static final int REFILL_DIVISOR = 8;
 
     private final Link link;
@@ -22,9 +20,9 @@ public final class WindowedLoad {
     private long sent;
 
     /**
-     * @param messages makes the next message, given the time
-     * @param received how many have arrived, counted by the receiver; now, all that were sent
-     * @param window how many may be on the way
+     * @param messages creates the next message from a timestamp
+     * @param received the receiver's counter; no messages may be in flight
+     * @param window the maximum number of in-flight messages
      */
     public WindowedLoad(Link link, LongFunction<Message> messages, Arrivals received, long window) {
         this.link = link;
@@ -34,10 +32,7 @@ public final class WindowedLoad {
         this.sent = received.count();
     }
 
-    /**
-     * Sends messages until the JIT compiler has compiled the message path. That takes some seconds, at any rate of
-     * messages.
-     */
+    /** Sends messages for the given time so that the JIT compiles the message path. This takes seconds at any rate. */
     public void warmUp(long count, int seconds) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         do {
@@ -48,8 +43,8 @@ public final class WindowedLoad {
     /**
      * Sends messages and waits until all have arrived.
      *
-     * @return the seconds it took
-     * @throws IllegalStateException as {@link #awaitAll}
+     * @return the elapsed time in seconds
+     * @throws IllegalStateException if messages are lost
      */
     public double run(long count) {
         long start = System.nanoTime();
@@ -58,7 +53,7 @@ public final class WindowedLoad {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    /** Sends messages, and parks while the window is full. */
+    /** Sends messages, parking while the window is full. */
     public void send(long count) {
         long now = System.nanoTime();
         for (long i = 0; i < count; i++) {
@@ -71,12 +66,11 @@ public final class WindowedLoad {
         link.flush();
     }
 
-    /** Whether another message may be on the way now. */
     boolean isWindowOpen() {
         return sent - received.count() < window;
     }
 
-    /** Has the calling thread unparked when a full window is to be refilled, and returns whether that is now. */
+    /** Registers the calling thread to be unparked when the window can be refilled. Returns true if it already can. */
     boolean signalAtRefill() {
         return received.signalAt(refillAt());
     }
@@ -91,15 +85,15 @@ public final class WindowedLoad {
     }
 
     /**
-     * Waits until all that was sent has arrived.
+     * Waits until all sent messages have arrived.
      *
-     * @throws IllegalStateException if nothing more is to be expected
+     * @throws IllegalStateException on timeout
      */
     void awaitAll() {
         failIfAny(missing(sent));
     }
 
-    /** Waits as {@link #awaitAll}, but tells how many are lost, and goes on without them. */
+    /** Like {@link #awaitAll}, but writes off lost messages and returns their number instead of throwing. */
     public long awaitAllButLost() {
         long lost = missing(sent);
         sent -= lost;
@@ -112,7 +106,7 @@ public final class WindowedLoad {
         }
     }
 
-    /** How many are missing to a target when nothing more is to be expected, or all are there. */
+    /** Waits for the target count and returns the number of messages still missing at the timeout. */
     private long missing(long target) {
         return received.await(target, GIVE_UP_NANOS);
     }

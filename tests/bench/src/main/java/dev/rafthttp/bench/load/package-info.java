@@ -1,4 +1,4 @@
-/** Makes the messages that are sent over a link, and sends them at different rates. */
+/** Message generators and load patterns for the benchmarks. */
 @NullMarked
 package dev.rafthttp.bench.load;
 

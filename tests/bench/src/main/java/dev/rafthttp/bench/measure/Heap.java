@@ -10,15 +10,14 @@ import javax.management.NotificationEmitter;
 import javax.management.openmbean.CompositeData;
 
 /**
- * Measures this process's heap, and how long the garbage collector stopped it, without the collections of
- * {@link #liveBytes}.
+ * Measures heap use and GC pauses in this process. The longest pause excludes collections forced by {@link #liveBytes}.
  */
 public final class Heap {
     private static final String ASKED_FOR = "System.gc()";
 
     private final AtomicLong longestPauseMillis = new AtomicLong();
 
-    /** The collectors that stop the process. Newer JVMs also list concurrent ones. */
+    /** The stop-the-world collectors. Newer JVMs also list concurrent ones, which are excluded. */
     private final List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(collector -> !collector.getName().contains("Concurrent"))
             .toList();
@@ -40,18 +39,18 @@ public final class Heap {
         }
     }
 
-    /** Bytes that are left after a full collection. */
+    /** Returns the used heap in bytes after a full collection. */
     public static long liveBytes() {
         System.gc();
         return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
     }
 
-    /** The longest collection since the last call. */
+    /** Returns the longest pause since the previous call. */
     public long takeLongestPauseMillis() {
         return longestPauseMillis.getAndSet(0);
     }
 
-    /** Milliseconds that all collections so far took together. */
+    /** Returns the cumulative collection time in milliseconds. */
     public long collectionMillis() {
         return collectors.stream()
                 .mapToLong(GarbageCollectorMXBean::getCollectionTime)

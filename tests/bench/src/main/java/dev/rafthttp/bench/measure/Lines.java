@@ -4,14 +4,14 @@ import com.google.errorprone.annotations.FormatMethod;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
-/** The format of the line that each run prints. The peer in Go prints the same. */
+/** Formats result lines. The Go peer uses the same format. */
 public final class Lines {
-    /** Says that the program waits for its turn to make the next run. */
+    /** Printed when a program is waiting to start its next run. */
     public static final String READY = "ready";
 
     private Lines() {}
 
-    /** {@code rafthttp size=128 entries=1 n=300000  N msg/s  N MB/s  cpu N us/msg}. */
+    /** Formats a line such as {@code rafthttp size=128 entries=1 n=300000  N msg/s  N MB/s  cpu N us/msg}. */
     public static String throughput(
             Object carrier, int size, int entries, long count, double seconds, double cpuMicrosAMessage) {
         return format(
@@ -19,12 +19,12 @@ public final class Lines {
                 carrier, size, entries, count, rates(count, (double) size * entries, seconds), cpuMicrosAMessage);
     }
 
-    /** {@code N msg/s  N MB/s}. */
+    /** Formats rates as {@code N msg/s  N MB/s}. */
     public static String rates(long count, double bytesAMessage, double seconds) {
         return format("%.0f msg/s  %.1f MB/s", count / seconds, count * bytesAMessage / seconds / 1e6);
     }
 
-    /** {@code rafthttp size=128 rate=2000 n=20000 p50=Nus p99=Nus p999=Nus max=Nus}. */
+    /** Formats a line such as {@code rafthttp size=128 rate=2000 n=20000 p50=Nus p99=Nus p999=Nus max=Nus}. */
     public static String latency(Object carrier, int size, int rate, Histogram histogram) {
         return format(
                 "%s size=%d rate=%d n=%d p50=%.1fus p99=%.1fus p999=%.1fus max=%.1fus",
@@ -38,14 +38,14 @@ public final class Lines {
                 histogram.getMaxValue() / 1e3);
     }
 
-    /** {@code cpu N us/msg  N switches/msg}. */
+    /** Formats resource use as {@code cpu N us/msg  N switches/msg}. */
     public static String usage(Usage.Reading taken, long count) {
         return format(
                 "cpu %.2f us/msg  %.2f switches/msg",
                 taken.cpuNanos() / 1e3 / count, (double) taken.switches() / count);
     }
 
-    /** A result for a reader, with at least three digits. */
+    /** Formats a number for display with at least three digits. */
     public static String number(double value) {
         return format(value < 10 ? "%.2f" : value < 100 ? "%.1f" : "%,.0f", value);
     }

@@ -2,14 +2,14 @@ package dev.rafthttp.bench.measure;
 
 import java.util.List;
 
-/** The statistic by which the benchmarks summarize their rounds. */
+/** Computes the median, which the benchmarks use to summarize rounds. */
 public final class Median {
     private Median() {}
 
     /**
-     * The middle value, or the mean of the two in the middle.
+     * Returns the middle value, or the mean of the two middle values.
      *
-     * @throws IllegalArgumentException if there are no values
+     * @throws IllegalArgumentException if the list is empty
      */
     public static double of(List<Double> values) {
         if (values.isEmpty()) {

@@ -7,11 +7,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures the CPU time and the context switches of this process and some others, from its construction until it is
- * stopped.
+ * Measures the CPU time and context switches of this process and the given ones, from construction until {@link #stop}.
  */
 public final class Meter {
-    /** How often to look at the threads. A look at 150 threads takes a few milliseconds. */
+    /** Sampling interval. Sampling 150 threads takes a few milliseconds. */
     private static final long LOOK_SECONDS = 5;
 
     private final Usage own = new Usage(ProcessHandle.current());
@@ -42,7 +41,7 @@ public final class Meter {
         return others.stream().map(Usage::read).reduce(Reading.NONE, Reading::plus);
     }
 
-    /** Ends what is measured. */
+    /** Takes a final sample and stops measuring. */
     public void stop() {
         read();
         looks.shutdown();
@@ -52,7 +51,7 @@ public final class Meter {
         return othersEnd.minus(othersStart);
     }
 
-    /** This process and the others. */
+    /** Returns the combined usage of all processes. */
     public synchronized Reading all() {
         return ownEnd.minus(ownStart).plus(others());
     }

@@ -4,7 +4,7 @@ import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One of the numbers in a run's line. */
+/** A metric that can be parsed from a result line. */
 public enum Metric {
     MESSAGES("messages/s", "([\\d.]+) msg/s"),
     MEGABYTES("MB/s", "([\\d.]+) MB/s"),

@@ -3,19 +3,19 @@ package dev.rafthttp.bench.measure;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/** The CPU time that processes take: all threads, JIT compiler and garbage collector included. */
+/** Reads process CPU time, including JIT and GC threads. */
 public final class ProcessCpu {
     private final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
-    /** Nanoseconds since this process began. */
+    /** Returns the CPU time of this process in nanoseconds. */
     public long nanos() {
         return system.getProcessCpuTime();
     }
 
     /**
-     * Nanoseconds since another process began.
+     * Returns the CPU time of another process in nanoseconds.
      *
-     * @throws IllegalStateException if the process has ended
+     * @throws IllegalStateException if the process has exited
      */
     public static long nanos(ProcessHandle process) {
         return process.info()

@@ -9,13 +9,15 @@ import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the peak resident memory of a program from the kernel, so that it means the same in Java and Go. Only on Linux. */
+/** Reads peak resident memory from the kernel, so that Java and Go results are comparable. Linux only. */
 public final class ResidentMemory {
     private static final Pattern PEAK = Pattern.compile("(?m)^VmHWM:\\s*(\\d+) kB$");
 
     private ResidentMemory() {}
 
-    /** {@code resident N MiB}, and {@code sidecar resident N MiB} for each child. Empty where nothing is counted. */
+    /**
+     * Returns {@code resident N MiB} for the program and {@code sidecar resident N MiB} for each child, if available.
+     */
     public static List<String> lines(ProcessHandle program) throws IOException {
         List<String> lines = new ArrayList<>();
         add("resident", program, lines);
@@ -29,7 +31,7 @@ public final class ResidentMemory {
         peakMib(process.pid()).ifPresent(mib -> lines.add(Lines.format("%s %.1f MiB", label, mib)));
     }
 
-    /** The peak of one process so far. Empty if it has ended, or the system does not count it. */
+    /** Returns the peak resident memory of a process, or empty if it has exited or the platform is unsupported. */
     public static OptionalDouble peakMib(long pid) throws IOException {
         Path status = Path.of("/proc", String.valueOf(pid), "status");
         Matcher peak = PEAK.matcher(Files.exists(status) ? Files.readString(status) : "");

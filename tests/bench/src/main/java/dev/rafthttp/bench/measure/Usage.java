@@ -11,9 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Measures the CPU time of one process, and how often a processor switches away from one of its threads. Linux counts
- * switches per thread, and forgets the count when the thread ends. This class keeps each count that it has seen, so the
- * sum misses only what a thread did between the last call of {@link #read} and its end.
+ * Measures the CPU time and context switches of a process. Linux counts switches per thread and discards the count when
+ * the thread exits. This class retains the last count seen, so the total misses only the switches between the last
+ * {@link #read} and a thread's exit.
  */
 public final class Usage {
     private static final Pattern SWITCHES = Pattern.compile("(?m)^(?:non)?voluntary_ctxt_switches:\\s*(\\d+)$");
@@ -21,23 +21,23 @@ public final class Usage {
     private final ProcessHandle process;
     private final Path threads;
 
-    /** The last known count of each thread, including threads that have ended. */
+    /** Last known switch count per thread, including exited threads. */
     private final Map<Path, Long> switches = new HashMap<>();
 
     public Usage(ProcessHandle process) {
         this(process, Path.of("/proc", String.valueOf(process.pid()), "task"));
     }
 
-    /** @param threads the directory with one directory per thread, in which a file named status has the counts */
+    /** @param threads a directory with the layout of {@code /proc/PID/task} */
     Usage(ProcessHandle process, Path threads) {
         this.process = process;
         this.threads = threads;
     }
 
     /**
-     * Looks at all threads.
+     * Samples all threads.
      *
-     * @throws IllegalStateException if the process has ended
+     * @throws IllegalStateException if the process has exited
      */
     public Reading read() {
         return new Reading(ProcessCpu.nanos(process), switches());
@@ -59,7 +59,7 @@ public final class Usage {
         try {
             status = Files.readString(directory.resolve("status"));
         } catch (IOException ended) {
-            // The thread has ended since the directory was listed. Its last known count stays in the sum.
+            // The thread exited after the directory was listed. Keep its last known count.
             return;
         }
         long sum = 0;
@@ -70,9 +70,9 @@ public final class Usage {
     }
 
     /**
-     * What the process has used since its start, or between two calls of {@link #read}.
+     * Resource use since process start, or between two calls to {@link #read}.
      *
-     * @param switches both kinds: the thread had to wait, or had its turn taken away
+     * @param switches the sum of voluntary and involuntary context switches
      */
     public record Reading(long cpuNanos, long switches) {
         static final Reading NONE = new Reading(0, 0);

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Counts the IP bytes that pass the loopback interface from its construction on: both directions, and all processes of this network
- * namespace. The kernel counts them, so they mean the same for every transport. Only on Linux.
+ * Counts IP bytes on the loopback interface since construction, in both directions and for all processes in the network
+ * namespace. Uses the kernel's counter so that all transports are comparable. Linux only.
  */
 public final class WireBytes {
     private static final Path INTERFACES = Path.of("/proc/net/dev");
@@ -17,7 +17,7 @@ public final class WireBytes {
 
     private final long start = total();
 
-    /** The end of a run's line, {@code wire N B/msg} after two blanks. Empty where nothing is counted. */
+    /** Returns the {@code wire N B/msg} suffix of a result line, or an empty string if the counter is unavailable. */
     public String perMessage(long count) {
         long bytes = total() - start;
         return bytes == 0 ? "" : Lines.format("  wire %.1f B/msg", (double) bytes / count);

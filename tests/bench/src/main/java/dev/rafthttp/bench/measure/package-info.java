@@ -1,4 +1,4 @@
-/** Measures CPU time, context switches and heap, and prints the numbers of a run in one line. */
+/** Measures CPU time, context switches and memory, and formats result lines. */
 @NullMarked
 package dev.rafthttp.bench.measure;
 

@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * One measurement of several transports, as a horizontal bar chart whose axis starts at zero.
+ * A horizontal bar chart that compares one metric across transports. The axis starts at zero.
  *
- * @param id names its file, and its placeholder in the page
- * @param title what is measured, with the unit
+ * @param id the name of the image file and of the page placeholder
+ * @param title the metric and its unit
  */
 public record Chart(String id, String title, Better better, List<Bar> bars) {
-    /** Smaller differences do not repeat from run to run. */
+    /** Differences below this ratio are not reproducible between runs. */
     private static final double NOISE = 1.1;
 
     private static final int WIDTH = 720;
@@ -22,26 +22,26 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
     private static final int TOP = 52;
     private static final int ROW = 24;
 
-    /** Which way a measurement improves. */
+    /** Whether higher or lower values are better. */
     public enum Better {
         HIGHER,
         LOWER
     }
 
-    /** One transport's result. {@code isOurs} marks the forms of this project. */
+    /** One transport's result. {@code isOurs} is true for rafthttp configurations. */
     public record Bar(String label, boolean isOurs, double value) {
         String number() {
             return Lines.number(value);
         }
     }
 
-    /** The same numbers as the picture, for readers without pictures. */
+    /** Returns the chart's values as alternative text. */
     String altText() {
         return title + ": "
                 + bars.stream().map(bar -> bar.label() + " " + bar.number()).collect(Collectors.joining("; "));
     }
 
-    /** A table row for each of our bars that the best other transport beats by more than the noise. */
+    /** Returns a table row for each rafthttp bar that trails the best alternative by more than the noise threshold. */
     List<String> losses() {
         Comparator<Bar> byValue = Comparator.comparingDouble(Bar::value);
         Optional<Bar> rival =
@@ -64,7 +64,7 @@ public record Chart(String id, String title, Better better, List<Bar> bars) {
         return better == Better.HIGHER ? other.value() > bar.value() * NOISE : bar.value() > other.value() * NOISE;
     }
 
-    /** It has a white background, so that it can be read on a dark page too. */
+    /** Renders the chart on a white background, so that it remains readable on dark pages. */
     String svg() {
         double largest = bars.stream().mapToDouble(Bar::value).max().orElseThrow();
         StringBuilder svg = new StringBuilder(Lines.format(

@@ -11,18 +11,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Fills the template of the benchmark page. Its placeholders are <code>{{ID}}</code> for each chart, <code>{{run}}</code> and
- * <code>{{losses}}</code>.
+ * Renders the benchmark page from a template. The placeholders are <code>{{run}}</code>, <code>{{losses}}</code>, and
+ * <code>{{ID}}</code> for each chart.
  *
- * @param run the command, the commit and the machine
+ * @param run a description of the command, commit and machine
  */
 public record Page(String template, String run, List<Chart> charts) {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{([\\w-]+)}}");
 
     /**
-     * Writes {@code design/benchmarks.md} and {@code images/bench-ID.svg} below a directory.
+     * Writes {@code design/benchmarks.md} and {@code images/bench-ID.svg} under the given directory.
      *
-     * @throws IllegalStateException if the template names a chart that is missing
+     * @throws IllegalStateException if the template refers to a missing chart
      */
     public void write(Path docs) throws IOException {
         Map<String, String> values = new HashMap<>();
@@ -46,7 +46,7 @@ public record Page(String template, String run, List<Chart> charts) {
     }
 
     /**
-     * Replaces what is between {@code <!--NAME-->} and {@code <!--/NAME-->} in a page that was written before.
+     * Replaces the text between {@code <!--NAME-->} and {@code <!--/NAME-->} in the existing page.
      *
      * @throws IllegalStateException if the page has no such section
      */

@@ -1,6 +1,6 @@
 package dev.rafthttp.bench.writes;
 
-/** A quantity that is measured of a store. A proxy is the process beside a member: its sidecar, or its HAProxy. */
+/** A metric of a store benchmark. "Proxy" refers to a member's sidecar or HAProxy process. */
 public enum Figure {
     START_SECONDS("seconds to a leader"),
     START_CPU("CPU seconds per proxy"),

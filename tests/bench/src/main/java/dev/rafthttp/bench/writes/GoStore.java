@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Three processes of {@code examples/go-raft}, and the proxy beside each if the transport has one. */
+/** Runs three {@code examples/go-raft} processes, each with a proxy if the transport needs one. */
 final class GoStore implements Store {
     private static final int MEMBERS = 3;
     private static final int NO_LEADER = -1;
@@ -37,7 +37,7 @@ final class GoStore implements Store {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Pattern LEADER = Pattern.compile("\"leader\": \"([1-9])\"");
 
-    /** One thread is enough for one member, and is HAProxy's cheapest configuration. */
+    /** A single thread is sufficient for one member and minimizes HAProxy's CPU use. */
     private static final String HAPROXY_DEFAULTS = """
             global
                 nbthread 1
@@ -58,7 +58,7 @@ final class GoStore implements Store {
     private final List<ChildProcess> proxies = new ArrayList<>();
     private final Sample startup;
 
-    /** Starts all processes at once, as a pod does, and returns when the store has a leader. */
+    /** Starts all processes concurrently, as a pod does, and waits for a leader. */
     GoStore(StoreKind kind, LogLocation log, int size, @Nullable Path launcher) throws IOException {
         this.size = size;
         program = build(kind);
@@ -84,7 +84,7 @@ final class GoStore implements Store {
         }
     }
 
-    /** The module file {@code store.mod} replaces the sidecar's client with the other transports. */
+    /** Builds the store. {@code store.mod} replaces the sidecar client with the alternative transports. */
     private static Path build(StoreKind kind) {
         boolean hasSidecars = kind == StoreKind.GO_SIDECAR;
         Path program = Checkout.resolve("tests/bench/target/" + (hasSidecars ? "go-raft" : "go-raft-others"));
@@ -108,9 +108,7 @@ final class GoStore implements Store {
         }
     }
 
-    /**
-     * A connection to a peer goes to a port of the member's own HAProxy, on to the peer's, and from there to the peer.
-     */
+    /** Routes each peer connection through the local member's HAProxy and then through the remote member's. */
     private void startWithHaproxy() throws IOException {
         List<URI> inbound = freeUrls();
         for (int i = 0; i < MEMBERS; i++) {
@@ -153,7 +151,7 @@ final class GoStore implements Store {
                 .start(directory.path().resolve("node-" + id + ".log")));
     }
 
-    /** Waits until all members follow the same leader, and returns its index. */
+    /** Waits until all members agree on a leader and returns its index. */
     private int awaitLeader() {
         try {
             return await().atMost(ELECTION_TIMEOUT)

@@ -9,8 +9,8 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Writes one key through a store of {@code examples/}, over a connection of its own. An HTTP client of Java's would take as much
- * CPU time as the store, which has to share the cores with it.
+ * A minimal HTTP client that repeatedly writes one key over a dedicated connection. A general-purpose Java client would
+ * use as much CPU as the store under test.
  */
 final class HttpWriter implements Writer, AutoCloseable {
     private static final int HEADER_BYTES = 4_096;
@@ -23,7 +23,7 @@ final class HttpWriter implements Writer, AutoCloseable {
     private final int size;
     private SocketChannel socket;
 
-    /** @param size of the value, in bytes */
+    /** @param size the value size in bytes */
     HttpWriter(URI store, String key, int size) throws IOException {
         this.size = size;
         String headers =
@@ -46,7 +46,7 @@ final class HttpWriter implements Writer, AutoCloseable {
         try {
             exchange();
         } catch (IOException e) {
-            // The rest of an error's body would be taken for the next response.
+            // Close the socket, or the unread error body would be parsed as the next response.
             socket.close();
             throw e;
         }
@@ -65,7 +65,7 @@ final class HttpWriter implements Writer, AutoCloseable {
         }
     }
 
-    /** The store responds with the value that it has written. */
+    /** Returns whether the response is complete. The store echoes the value, so the body size is known. */
     private boolean isWhole() throws IOException {
         String text = text();
         int headers = text.indexOf(END_OF_HEADERS);

@@ -17,10 +17,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process with three members and their clients. It takes a line for each measurement, and responds with its {@link Sample}.
+ * Runs three members and their clients in one process. Each line on standard input triggers a measurement, which is
+ * printed as a {@link Sample}.
  *
- * <p>A store is a class with a constructor for a directory and the members' ports. It is a {@code BiConsumer} of a key and its
- * value, which returns when the write has been applied.
+ * <p>The store class must have a constructor that accepts a directory and the member ports. It must implement {@code
+ * BiConsumer<String, byte[]>} and block until the write is applied.
  */
 public final class LibraryProcess {
     private static final int MEMBERS = 3;
@@ -30,9 +31,9 @@ public final class LibraryProcess {
     private LibraryProcess() {}
 
     /**
-     * Runs a store and its clients until the standard input ends.
+     * Runs a store and its clients until standard input is closed.
      *
-     * @param args the store's class, the directory for its logs, and the bytes of a value
+     * @param args the store class name, the log directory, and the value size in bytes
      */
     public static void main(String[] args) {
         try {
@@ -41,7 +42,7 @@ public final class LibraryProcess {
             e.printStackTrace();
             System.exit(1);
         }
-        // Some libraries leave threads behind.
+        // Exit explicitly because some libraries leave threads running.
         System.exit(0);
     }
 

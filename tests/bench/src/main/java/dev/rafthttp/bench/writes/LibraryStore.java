@@ -13,9 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A store on a Raft library in Java: a {@link LibraryProcess}, which also has the clients. */
+/** A store built on a Java Raft library. It runs together with its clients in a {@link LibraryProcess}. */
 final class LibraryStore implements Store {
-    /** As {@code compare} runs its Java processes. */
+    /** Matches the default JVM options of {@code compare}. */
     private static final List<String> JAVA_OPTIONS = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
     private static final Duration END_LIMIT = Duration.ofSeconds(10);
@@ -27,10 +27,10 @@ final class LibraryStore implements Store {
     private final Sample startup;
 
     /**
-     * Starts it, and returns when it has a leader.
+     * Starts the process and waits for a leader.
      *
-     * @param store the class that {@link LibraryProcess} makes
-     * @param size bytes of each value
+     * @param store the class that {@link LibraryProcess} instantiates
+     * @param size the value size in bytes
      */
     LibraryStore(Class<?> store, LogLocation log, int size) throws IOException {
         directory = TemporaryDirectory.in(log.directory());
@@ -63,7 +63,7 @@ final class LibraryStore implements Store {
         return Sample.parse(nextLine());
     }
 
-    /** The libraries may print lines of their own. */
+    /** Returns the next sample line, skipping any library output. */
     private String nextLine() throws IOException {
         for (@Nullable String line = output.readLine(); line != null; line = output.readLine()) {
             if (line.startsWith(Sample.LINE)) {

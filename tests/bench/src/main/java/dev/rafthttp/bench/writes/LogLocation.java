@@ -6,11 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** Where the members keep their Raft logs. They call {@code fsync} in both places. */
+/** The location of the Raft logs. Members call {@code fsync} in either case. */
 public enum LogLocation {
-    /** Makes {@code fsync} free, so that the transport is as large a part of a write as it can be. */
+    /** Makes {@code fsync} nearly free, which maximizes the transport's share of each write. */
     MEMORY(Path.of("/dev/shm")),
-    /** In the checkout, because the temporary directory is often in memory. */
+    /** Uses the checkout because the temporary directory is often a tmpfs. */
     DISK(Checkout.resolve("tests/bench/target"));
 
     private final Path directory;
@@ -23,13 +23,13 @@ public enum LogLocation {
         return directory;
     }
 
-    /** Names the file system too, so that a checkout in memory does not pass for a disk. */
+    /** Returns the table title. It includes the file system type to reveal a checkout that is itself in memory. */
     String title() throws IOException {
         return (this == MEMORY ? "Log in memory (" : "Log on disk (")
                 + Files.getFileStore(directory).type() + ")";
     }
 
-    /** The name on the command line. */
+    /** Returns the command-line name. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The result of one measurement of one store.
+ * The result of one measurement of a store.
  *
- * @param figures those that apply to the store
- * @param failedWrites writes that the store rejected, for example because its leader changed
+ * @param figures the metrics that apply to the store
+ * @param failedWrites the number of rejected writes, for example during a leader change
  */
 record Sample(Map<Figure, Double> figures, long failedWrites) {
-    /** The first word of a sample that another process prints. */
+    /** Prefix of a serialized sample. */
     static final String LINE = "sample";
 
     static final Sample EMPTY = new Sample(Map.of(), 0);
@@ -24,7 +24,7 @@ record Sample(Map<Figure, Double> figures, long failedWrites) {
         return new Sample(Collections.unmodifiableMap(more), failedWrites);
     }
 
-    /** This sample in one line, for {@link #parse}. */
+    /** Serializes this sample as one line for {@link #parse}. */
     String toLine() {
         return figures.entrySet().stream()
                 .map(figure -> " " + figure.getKey() + "=" + figure.getValue())

@@ -2,14 +2,14 @@ package dev.rafthttp.bench.writes;
 
 import java.io.IOException;
 
-/** Three members of a replicated store. They run until the store is closed. */
+/** A running three-member replicated store. */
 interface Store extends AutoCloseable {
 
-    /** What it took to start the store and elect a leader. */
+    /** Returns the cost of starting the store and electing a leader. */
     Sample startup();
 
     /**
-     * Writes to the leader for a time.
+     * Writes to the leader for the given duration.
      *
      * @param writers the number of concurrent clients
      */

@@ -7,15 +7,15 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The stores that can be compared: {@code examples/go-raft} and MicroRaft, each with several transports. */
+/** The combinations of store and transport that can be compared. */
 public enum StoreKind {
-    /** etcd's transport, in the store's process. */
+    /** etcd's transport, embedded in the store. */
     GO_ETCD("etcd"),
-    /** etcd's transport through an HAProxy beside each member: the least that the two hops of any sidecar cost. */
+    /** etcd's transport through one HAProxy per member. Shows the minimum cost of the two extra hops of any sidecar. */
     GO_HAPROXY("HAProxy"),
-    /** A sidecar beside each member, which is what the store is written for. */
+    /** One sidecar per member, which is the store's normal configuration. */
     GO_SIDECAR("sidecars"),
-    /** One request per message, from store to store. */
+    /** One direct HTTP request per message. */
     GO_POST("POST per message"),
     MICRORAFT("MicroRaft, rafthttp"),
     MICRORAFT_GRPC("MicroRaft, gRPC");
@@ -26,21 +26,21 @@ public enum StoreKind {
         this.title = title;
     }
 
-    /** The heading of its column. */
+    /** Returns the column heading. */
     String title() {
         return title;
     }
 
-    /** Whether it runs on a JVM, and so needs a warm-up. */
+    /** Returns whether the store uses a JVM and therefore needs a warm-up. */
     boolean hasJvm() {
         return this == GO_SIDECAR || this == MICRORAFT || this == MICRORAFT_GRPC;
     }
 
     /**
-     * Starts the store, and returns when it has a leader.
+     * Starts the store and waits for a leader.
      *
-     * @param size bytes of each value that is written
-     * @param launcher starts the sidecars; null if it has none
+     * @param size the value size in bytes
+     * @param launcher the sidecar launcher, or null if the store has no sidecars
      */
     Store open(LogLocation log, int size, @Nullable Path launcher) throws IOException {
         return switch (this) {
@@ -50,7 +50,7 @@ public enum StoreKind {
         };
     }
 
-    /** The name on the command line. */
+    /** Returns the command-line name. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

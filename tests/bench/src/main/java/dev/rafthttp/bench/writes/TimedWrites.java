@@ -9,16 +9,16 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * The outcome of a {@link WriteLoad} without pauses.
+ * The result of running a {@link WriteLoad} at full speed.
  *
- * @param latencies of the acknowledged writes, in nanoseconds
+ * @param latencies the latencies of acknowledged writes, in nanoseconds
  * @param nanos the duration of the load
  */
 record TimedWrites(Histogram latencies, long failed, long nanos) {
     private static final int DIGITS = 3;
 
     /**
-     * Writes for a time, and at least once with each client.
+     * Writes for the given duration. Each client writes at least once.
      *
      * @throws IllegalStateException if no write was acknowledged
      */
@@ -53,7 +53,7 @@ record TimedWrites(Histogram latencies, long failed, long nanos) {
         return total / latencies.getTotalCount();
     }
 
-    /** @param cpuNanos what the store's processes used during the load */
+    /** @param cpuNanos the CPU time that the store's processes used during the load */
     Sample sample(long cpuNanos) {
         return new Sample(Map.of(), failed)
                 .with(Figure.WRITES, latencies.getTotalCount() / (nanos / 1e9))

@@ -18,14 +18,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures several stores in turn. In each round, each store is started anew and has the machine to itself.
+ * Measures several stores in turn. Each round restarts every store and runs it alone on the machine.
  *
- * @param writers the numbers of concurrent clients to measure with
- * @param size bytes of each value
- * @param firstSeconds the measurement that begins as soon as there is a leader; 0 for none
- * @param warmUpSeconds further writing with the most clients, for the JIT compiler
- * @param seconds each measurement after that
- * @param launcher starts the sidecars; null if no store has any
+ * @param writers the client counts to measure
+ * @param size the value size in bytes
+ * @param firstSeconds the duration of the cold measurement right after the first election, or 0 to skip it
+ * @param warmUpSeconds the duration of the JIT warm-up at the highest client count
+ * @param seconds the duration of each warm measurement
+ * @param launcher the sidecar launcher, or null if no store uses sidecars
  */
 public record WriteRuns(
         List<Integer> writers,
@@ -36,7 +36,7 @@ public record WriteRuns(
         int rounds,
         @Nullable Path launcher) {
 
-    /** Fewer clients take other paths through the code, but most of it is compiled by then. */
+    /** Lower client counts need only a short warm-up because most of the code is already compiled. */
     private static final int LATER_WARM_UP_DIVISOR = 5;
 
     public WriteRuns {
@@ -44,9 +44,9 @@ public record WriteRuns(
     }
 
     /**
-     * Runs all rounds, in each of which the stores take turns.
+     * Runs all rounds, alternating between the stores.
      *
-     * @param progress gets a line for each measurement
+     * @param progress receives one line per measurement
      */
     public WriteTable measure(List<StoreKind> kinds, LogLocation log, PrintWriter progress)
             throws IOException, InterruptedException {
@@ -73,7 +73,7 @@ public record WriteRuns(
             if (kind.hasJvm() && warmUp > 0) {
                 store.measure(number, warmUp);
             }
-            // Concurrent writes share their wake-ups, and the most writers need the most memory.
+            // Report wakeups only for a single writer, where they are not amortized, and memory only under concurrency.
             Figure[] figures = number == 1
                     ? new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, WAKE_UPS}
                     : new Figure[] {WRITES, P50, P99, CPU, PROXY_CPU, RESIDENT};
@@ -81,7 +81,7 @@ public record WriteRuns(
         }
     }
 
-    /** The name in a {@link WriteTable} of the warm measurement with this number of clients. */
+    /** Returns the {@link WriteTable} label of the warm measurement with the given client count. */
     public static String phase(int writers) {
         return writers + (writers == 1 ? " writer" : " writers");
     }

@@ -23,7 +23,7 @@ public final class WriteTable {
     private final List<Ratio> ratios;
     private final PrintWriter progress;
 
-    /** For each row and store, the value of each round. */
+    /** Per-round values by row and store. */
     private final Map<Row, Map<StoreKind, List<Double>>> rows = new LinkedHashMap<>();
 
     private final Map<StoreKind, Long> failedWrites = new EnumMap<>(StoreKind.class);
@@ -41,7 +41,7 @@ public final class WriteTable {
                 .toList();
     }
 
-    /** Adds one round's sample to the rows of these figures. */
+    /** Adds the given figures from one round's sample. */
     void add(StoreKind kind, String phase, Sample sample, Figure... figures) {
         StringBuilder line = new StringBuilder(title + "; " + kind.title() + "; " + phase);
         for (Figure figure : figures) {
@@ -59,15 +59,15 @@ public final class WriteTable {
     }
 
     /**
-     * The median of the rounds.
+     * Returns the median over all rounds.
      *
-     * @throws IllegalArgumentException if that was not measured
+     * @throws IllegalArgumentException if the figure was not measured
      */
     public double median(StoreKind kind, String phase, Figure figure) {
         return Median.of(values(new Row(phase, figure), kind));
     }
 
-    /** The table. A ratio is the median of the ratios within each round, which cancels a drift of the machine. */
+    /** Returns the table as Markdown. Ratios are computed within each round to cancel out drift in machine speed. */
     public String markdown() {
         StringBuilder table = new StringBuilder(line(
                 title,
@@ -104,7 +104,7 @@ public final class WriteTable {
     private String cell(Row row, Ratio ratio) {
         List<Double> ours = values(row, ratio.ours());
         List<Double> theirs = values(row, ratio.baseline());
-        // The kernel counts CPU time in ticks of 10 ms, and HAProxy may start in less.
+        // Skip zero baselines: CPU time has a resolution of 10 ms, and HAProxy can start faster than that.
         List<Double> quotients = IntStream.range(0, Math.min(ours.size(), theirs.size()))
                 .filter(round -> theirs.get(round) > 0)
                 .mapToObj(round -> ours.get(round) / theirs.get(round))

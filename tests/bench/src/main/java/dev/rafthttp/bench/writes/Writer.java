@@ -2,13 +2,13 @@ package dev.rafthttp.bench.writes;
 
 import java.io.IOException;
 
-/** One client of a store. Belongs to one thread at a time. */
+/** A store client. Not thread-safe. */
 @FunctionalInterface
 interface Writer {
     /**
-     * Writes once, and waits until the write has been acknowledged.
+     * Performs one write and waits for the acknowledgement.
      *
-     * @throws IOException if it is rejected
+     * @throws IOException if the write is rejected
      */
     void write() throws IOException;
 }

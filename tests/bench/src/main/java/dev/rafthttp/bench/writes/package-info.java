@@ -1,4 +1,4 @@
-/** Replicated stores that are written to, each with another transport between its members. */
+/** Benchmarks writes to replicated stores over different transports. */
 @NullMarked
 package dev.rafthttp.bench.writes;
 

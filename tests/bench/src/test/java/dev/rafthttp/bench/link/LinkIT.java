@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Every carrier does the same work: the messages that arrive are those that were sent. */
+/** Verifies that every carrier delivers messages unchanged, so that all of them do the same work. */
 @Tag("bench")
 class LinkIT {
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // which would be built by a build within this one
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
     void shouldDeliverEveryMessageWholeAndInOrderWhenSent(Carrier carrier) {
         Queue<Message> received = new ConcurrentLinkedQueue<>();
         List<Message> sent = new ArrayList<>();

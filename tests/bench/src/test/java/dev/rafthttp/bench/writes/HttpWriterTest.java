@@ -14,11 +14,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** With a server in the place of the store. */
+/** Tests the writer against a fake store. */
 class HttpWriterTest {
     private static final int SIZE = 100;
 
-    /** The paths that were written to, in their order. */
+    /** The received requests, in order. */
     private final List<String> written = new CopyOnWriteArrayList<>();
 
     private HttpServer server;
