@@ -12,7 +12,7 @@ import (
 )
 
 // queueSize is the per-peer queue capacity. It matches the other transports in the comparison.
-const waiting = 4096
+const queueSize = 4096
 
 // posts is a naive transport that sends one request per message. A goroutine per peer preserves ordering.
 type posts struct {
@@ -21,7 +21,7 @@ type posts struct {
 }
 
 func (p *posts) addPeer(id uint64, url string) {
-	queue := make(chan *raftpb.Message, waiting)
+	queue := make(chan *raftpb.Message, queueSize)
 	p.queues[id] = queue
 	go func() {
 		for m := range queue {

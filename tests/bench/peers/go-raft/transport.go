@@ -38,7 +38,7 @@ func Start(config sidecar.Config, node raft.Node) (*Client, error) {
 	case "post":
 		client.transport = &posts{node: node, queues: map[uint64]chan *raftpb.Message{}}
 	default:
-		return nil, fmt.Errorf("there is no transport %q: expected etcd or post", config.URL)
+		return nil, fmt.Errorf("unknown transport %q: must be etcd or post", config.URL)
 	}
 	return client, nil
 }

@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	sender   = 1
-	receiver = 2
-	giveUp   = 100 * time.Second
+	sender         = 1
+	receiver       = 2
+	arrivalTimeout = 100 * time.Second
 
 	// A full window is refilled once 1/refillDivisor of it is free, as in WindowedLoad.
 	refillDivisor = 8
@@ -183,32 +183,32 @@ func (a *arrivals) add() {
 
 func (a *arrivals) await(target uint64) {
 	atomic.StoreUint64(&a.wakeAt, target)
-	timeout := time.NewTimer(giveUp)
+	timeout := time.NewTimer(arrivalTimeout)
 	defer timeout.Stop()
 	for a.load() < target {
 		select {
 		case <-a.wake:
 		case <-timeout.C:
-			fail(fmt.Errorf("LOST %d messages", target-a.load()))
+			fail(fmt.Errorf("lost %d messages", target-a.load()))
 		}
 	}
 }
 
 // pace sends messages at a fixed rate while more returns true, and returns the sorted latencies. The load is open-loop.
 // Time spent in a blocking send is added to later messages to correct for coordinated omission.
-func (b *bench) pace(rate int, make func(int64) message, more func() bool) []int64 {
+func (b *bench) pace(rate int, newMessage func(int64) message, more func() bool) []int64 {
 	interval := time.Second / time.Duration(rate)
 	b.to.latencies = b.to.latencies[:0]
 	target := b.to.paced.load()
-	var heldUp int64
+	var sendDelay int64
 	for due := time.Now().Add(interval); more(); due = due.Add(interval) {
 		for time.Now().Before(due) {
 			time.Sleep(time.Until(due))
 		}
 		start := nanos()
-		b.from.Send([]message{make(start - heldUp)})
-		if heldUp += nanos() - start - int64(interval); heldUp < 0 {
-			heldUp = 0
+		b.from.Send([]message{newMessage(start - sendDelay)})
+		if sendDelay += nanos() - start - int64(interval); sendDelay < 0 {
+			sendDelay = 0
 		}
 		target++
 	}
@@ -258,16 +258,16 @@ func main() {
 		mode, args = args[0], args[1:]
 	}
 	flags := flag.NewFlagSet(mode, flag.ExitOnError)
-	size := flags.Int("size", 128, "bytes of data an entry, 8 or more")
-	entries := flags.Int("entries", 1, "entries a message")
-	count := flags.Uint64("count", 300000, "messages a run")
-	window := flags.Uint64("window", 2048, "messages that may be on the way, less than the 4,096 etcd buffers")
-	rate := flags.Int("rate", 2000, "paced messages a second")
-	warmUp := flags.Int("warm-up", 8, "seconds before the first run")
-	seconds := flags.Int("seconds", 30, "how long a run of paced takes")
-	runs := flags.Int("runs", 3, "how many to print")
-	messages := flags.String("messages", "", "the file with the messages of replay, which compare writes")
-	onDemand := flags.Bool("on-demand", false, "before each run print \"ready\" and wait for a line of standard input; end with it")
+	size := flags.Int("size", 128, "data bytes per entry, at least 8")
+	entries := flags.Int("entries", 1, "entries per message")
+	count := flags.Uint64("count", 300000, "messages per run")
+	window := flags.Uint64("window", 2048, "maximum messages in flight; must be below etcd's buffer size of 4,096")
+	rate := flags.Int("rate", 2000, "messages per second in paced mode")
+	warmUp := flags.Int("warm-up", 8, "warm-up time in seconds")
+	seconds := flags.Int("seconds", 30, "duration of a paced run in seconds")
+	runs := flags.Int("runs", 3, "number of runs")
+	messages := flags.String("messages", "", "message file for replay mode, as written by compare")
+	onDemand := flags.Bool("on-demand", false, "print \"ready\" and read a line from standard input before each run; exit on EOF")
 	fail(flags.Parse(args))
 
 	to := newNode(app)
@@ -286,9 +286,9 @@ func main() {
 	b := &bench{size: *size, entries: *entries, window: *window, from: t1, to: to}
 
 	input := bufio.NewReader(os.Stdin)
-	begun := 0
+	started := 0
 	next := func() bool {
-		if begun == *runs {
+		if started == *runs {
 			return false
 		}
 		if *onDemand {
@@ -297,7 +297,7 @@ func main() {
 				return false
 			}
 		}
-		begun++
+		started++
 		return true
 	}
 
@@ -340,7 +340,7 @@ func main() {
 			fmt.Printf(name+" mixed size=%d rate=%d %s  %s\n", *size, *rate, latencies, b.rates(*count, <-done))
 		}
 	default:
-		fail(fmt.Errorf("mode %q is none of throughput, replay, paced, mixed", mode))
+		fail(fmt.Errorf("unknown mode %q: must be throughput, replay, paced or mixed", mode))
 	}
 }
 

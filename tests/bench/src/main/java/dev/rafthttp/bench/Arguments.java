@@ -7,15 +7,15 @@ import picocli.CommandLine.ParameterException;
 final class Arguments {
     private Arguments() {}
 
-    static void atLeast(CommandLine command, String option, long value, long least) {
-        if (value < least) {
-            throw new ParameterException(command, option + " is " + value + ", not " + least + " or more");
+    static void atLeast(CommandLine command, String option, long value, long min) {
+        if (value < min) {
+            throw new ParameterException(command, option + " must be at least " + min + ": " + value);
         }
     }
 
-    static void within(CommandLine command, String option, long value, long least, long most) {
-        if (value < least || value > most) {
-            throw new ParameterException(command, option + " is " + value + ", not " + least + " to " + most);
+    static void within(CommandLine command, String option, long value, long min, long max) {
+        if (value < min || value > max) {
+            throw new ParameterException(command, option + " must be between " + min + " and " + max + ": " + value);
         }
     }
 }

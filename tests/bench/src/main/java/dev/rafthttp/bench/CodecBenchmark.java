@@ -92,19 +92,19 @@ public class CodecBenchmark {
         repeats = MESSAGES / frames;
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         encoder.encode(messages.get(0), batch);
-        decoder.decode(ByteBuffer.wrap(taken()), count);
+        decoder.decode(ByteBuffer.wrap(drainBatch()), count);
         for (int i = 1; i <= frames; i++) {
             encoder.encode(messages.get(i), batch);
-            bytes.writeBytes(taken());
+            bytes.writeBytes(drainBatch());
         }
         input = bytes.toByteArray();
     }
 
-    private byte[] taken() {
+    private byte[] drainBatch() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        for (ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
-            byte[] copy = new byte[piece.remaining()];
-            piece.get(copy);
+        for (ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+            byte[] copy = new byte[segment.remaining()];
+            segment.get(copy);
             bytes.writeBytes(copy);
         }
         batch.clear();
@@ -128,8 +128,8 @@ public class CodecBenchmark {
 
     private long drop() {
         long bytes = 0;
-        for (ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
-            bytes += piece.remaining();
+        for (ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+            bytes += segment.remaining();
         }
         batch.clear();
         return bytes;
@@ -168,7 +168,7 @@ public class CodecBenchmark {
 
         @Override
         public void linkHeartbeat() {
-            throw new IllegalStateException("a link heartbeat where none was encoded");
+            throw new IllegalStateException("unexpected link heartbeat");
         }
     }
 }

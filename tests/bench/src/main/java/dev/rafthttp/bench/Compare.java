@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 /** Runs rafthttp and alternative transports in turn, each in its own process, and prints medians and ratios. */
 @Command(
         name = "compare",
-        description = "the transport beside its peers in turn; a Markdown table of medians and ratios",
+        description = "Compare rafthttp with other transports and print medians and ratios as Markdown.",
         mixinStandardHelpOptions = true)
 final class Compare implements Callable<Integer> {
     private static final List<String> PEERS = List.of(
@@ -39,40 +39,40 @@ final class Compare implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--rounds", description = "how often each runs (default 15)")
-    private @Nullable Integer askedRounds;
+    @Option(names = "--rounds", description = "number of rounds (default 15)")
+    private @Nullable Integer requestedRounds;
 
     @Option(
             names = "--scenario",
             split = ",",
-            description = "one or some of ${COMPLETION-CANDIDATES}, separated by commas (default all)")
+            description = "comma-separated scenarios: ${COMPLETION-CANDIDATES} (default all)")
     private List<Scenario> scenarios = List.of(Scenario.values());
 
     @Option(
             names = "--peers",
             split = ",",
-            description = "whom to compare with, of go, go-3.4, grpc, tcp, no-checksums and no-compression,"
-                    + " separated by commas, or none (default all)")
+            description = "comma-separated alternatives: go, go-3.4, grpc, tcp, no-checksums, no-compression,"
+                    + " or none (default all)")
     private List<String> peers = PEERS;
 
-    @Option(names = "--short", description = "5 rounds by default, instead of 15")
-    private boolean inShort;
+    @Option(names = "--short", description = "default to 5 rounds instead of 15")
+    private boolean shortRun;
 
     @Option(
             names = "--java-options",
             split = " ",
-            description = "options of each Java process, separated by blanks (default -Xmx2g -XX:+UseParallelGC)")
+            description = "space-separated JVM options (default -Xmx2g -XX:+UseParallelGC)")
     private List<String> javaOptions = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
     @Option(names = "--capture", paramLabel = "FILE", description = Replay.CAPTURE)
     private @Nullable Path capture;
 
-    @Option(names = "--quick", description = "for seconds each, to see that everything works; measures nothing")
+    @Option(names = "--quick", description = "run a short smoke test; the results are not meaningful")
     private boolean quick;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        int rounds = Objects.requireNonNullElse(askedRounds, inShort ? 5 : 15);
+        int rounds = Objects.requireNonNullElse(requestedRounds, shortRun ? 5 : 15);
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
         PrintWriter out = spec.commandLine().getOut();
         List<String> others = peers.equals(List.of("none")) ? List.of() : peers;
@@ -86,9 +86,10 @@ final class Compare implements Callable<Integer> {
         out.println(Comparison.header(names));
         out.flush();
         for (Scenario scenario : scenarios) {
-            Optional<String> obstacle = scenario.hasSlowLink() ? SlowLink.obstacle() : Optional.empty();
-            if (obstacle.isPresent()) {
-                spec.commandLine().getErr().println(scenario + " is skipped: " + obstacle.get());
+            Optional<String> unavailableReason =
+                    scenario.hasSlowLink() ? SlowLink.unavailableReason() : Optional.empty();
+            if (unavailableReason.isPresent()) {
+                spec.commandLine().getErr().println(scenario + " skipped: " + unavailableReason.get());
                 continue;
             }
             out.print(runner.run(scenario, programs).rows());
@@ -101,7 +102,8 @@ final class Compare implements Callable<Integer> {
         for (String peer : others) {
             if (!PEERS.contains(peer)) {
                 throw new ParameterException(
-                        spec.commandLine(), "--peers names " + peer + ", which is none of " + String.join(", ", PEERS));
+                        spec.commandLine(),
+                        "invalid value '" + peer + "' for --peers: must be one of " + String.join(", ", PEERS));
             }
         }
     }

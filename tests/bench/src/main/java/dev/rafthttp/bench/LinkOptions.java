@@ -15,13 +15,15 @@ import picocli.CommandLine.ParameterException;
 final class LinkOptions {
     @Option(
             names = "--transport",
-            description = "what carries the messages: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
+            description = "transport to measure: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
     private Carrier carrier = Carrier.RAFTHTTP;
 
-    @Option(names = "--peer-compression", description = "with rafthttp: off or zstd (default off)")
+    @Option(names = "--peer-compression", description = "rafthttp compression: off or zstd (default off)")
     private Algorithm compression = Algorithm.OFF;
 
-    @Option(names = "--peer-checksums", description = "with rafthttp: auto, on or off (default auto, which is on here)")
+    @Option(
+            names = "--peer-checksums",
+            description = "rafthttp checksums: auto, on or off (default auto, which enables them)")
     private Checksums checksums = Checksums.AUTO;
 
     private enum Algorithm {

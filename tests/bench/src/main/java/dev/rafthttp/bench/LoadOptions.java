@@ -11,22 +11,22 @@ import picocli.CommandLine.Option;
 /** Options shared by the two-member benchmarks. */
 final class LoadOptions {
     /** Each entry must be large enough to hold a timestamp. */
-    private static final int LEAST_BYTES = Long.BYTES;
+    private static final int MIN_ENTRY_BYTES = Long.BYTES;
 
     @Mixin
     private LinkOptions link = new LinkOptions();
 
-    @Option(names = "--size", description = "bytes of data per entry, 8 or more (default ${DEFAULT-VALUE})")
+    @Option(names = "--size", description = "data bytes per entry, at least 8 (default ${DEFAULT-VALUE})")
     private int size = 128;
 
-    @Option(names = "--warm-up", description = "seconds before the first run (default ${DEFAULT-VALUE})")
+    @Option(names = "--warm-up", description = "warm-up time in seconds (default ${DEFAULT-VALUE})")
     private int warmUpSeconds = 8;
 
     @Mixin
     private Runs runs = new Runs(3);
 
     void check(CommandLine command) {
-        Arguments.atLeast(command, "--size", size, LEAST_BYTES);
+        Arguments.atLeast(command, "--size", size, MIN_ENTRY_BYTES);
         Arguments.atLeast(command, "--warm-up", warmUpSeconds, 0);
         link.check(command);
         runs.check(command);

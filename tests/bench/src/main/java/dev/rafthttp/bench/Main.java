@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
 /** Runs {@code bin/rafthttp-bench COMMAND}. */
 @Command(
         name = "rafthttp-bench",
-        description = "Measures the transport end to end over loopback, members in one process, beside its peers.",
+        description = "Benchmarks rafthttp and alternative transports end to end over loopback.",
         subcommands = {
             Throughput.class,
             Replay.class,
@@ -28,7 +28,9 @@ final class Main {
         return new CommandLine(new Main()).setCaseInsensitiveEnumValuesAllowed(true);
     }
 
-    @Command(name = "jmh", description = "the codec's microbenchmarks; JMH's options follow --, as in: jmh -- -prof gc")
+    @Command(
+            name = "jmh",
+            description = "Run the codec microbenchmarks. Pass JMH options after --, as in: jmh -- -prof gc")
     void jmh(@Parameters(paramLabel = "JMH-OPTION", arity = "0..*") String @Nullable [] options) throws IOException {
         org.openjdk.jmh.Main.main(options == null ? new String[0] : options);
     }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 /** Measures heartbeat latency on the message lane while the msgapp lane is saturated. */
 @Command(
         name = "mixed",
-        description = "latency of heartbeats while large MsgApp saturate the other lane",
+        description = "Measure heartbeat latency while large MsgApps saturate the msgapp lane.",
         mixinStandardHelpOptions = true)
 final class Mixed implements Callable<Integer> {
     @Spec
@@ -36,10 +36,10 @@ final class Mixed implements Callable<Integer> {
     @Option(names = "--rate", description = "heartbeats per second (default ${DEFAULT-VALUE})")
     private int rate = 200;
 
-    @Option(names = "--count", description = "MsgApp per run (default ${DEFAULT-VALUE})")
+    @Option(names = "--count", description = "MsgApps per run (default ${DEFAULT-VALUE})")
     private long count = 10_000;
 
-    @Option(names = "--window", description = "MsgApp that may be on the way (default ${DEFAULT-VALUE})")
+    @Option(names = "--window", description = "maximum MsgApps in flight (default ${DEFAULT-VALUE})")
     private long window = 32;
 
     @Override

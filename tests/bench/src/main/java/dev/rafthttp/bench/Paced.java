@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "paced",
-        description = "CPU time, context switches and latency of a message at a low rate",
+        description = "Measure latency, CPU time and context switches per message at a low rate.",
         mixinStandardHelpOptions = true)
 final class Paced implements Callable<Integer> {
     /** Time spent at the target rate between warm-up and measurement. */
@@ -40,7 +40,7 @@ final class Paced implements Callable<Integer> {
     @Option(names = "--rate", description = "messages per second (default ${DEFAULT-VALUE})")
     private int rate = 2_000;
 
-    @Option(names = "--seconds", description = "how long a run takes (default ${DEFAULT-VALUE})")
+    @Option(names = "--seconds", description = "duration of a run in seconds (default ${DEFAULT-VALUE})")
     private int seconds = 30;
 
     @Override
@@ -58,25 +58,25 @@ final class Paced implements Callable<Integer> {
             MsgApps messages = new MsgApps(Link.RECEIVER, 1, load.size());
             // Warm up at full speed with one message in flight, so that the JIT quickly compiles the unbatched path.
             new WindowedLoad(link, messages::next, received, 1).warmUp(16, load.warmUpSeconds());
-            Consumer<Message> atOnce = message -> {
+            Consumer<Message> sendAndFlush = message -> {
                 link.send(message);
                 link.flush();
             };
             if (load.warmUpSeconds() > 0) {
-                sender.run(atOnce, messages::next, PacedLoad.until(SETTLE_NANOS));
+                sender.run(sendAndFlush, messages::next, PacedLoad.until(SETTLE_NANOS));
             }
             while (load.runs().next(out)) {
-                out.println(run(link, sender, atOnce, messages));
+                out.println(run(link, sender, sendAndFlush, messages));
                 out.flush();
             }
         }
         return 0;
     }
 
-    private String run(Link link, PacedLoad sender, Consumer<Message> atOnce, MsgApps messages) {
+    private String run(Link link, PacedLoad sender, Consumer<Message> sendAndFlush, MsgApps messages) {
         long count = (long) rate * seconds;
         Meter meter = new Meter(link.processes());
-        Histogram histogram = sender.run(atOnce, messages::next, PacedLoad.times(count));
+        Histogram histogram = sender.run(sendAndFlush, messages::next, PacedLoad.times(count));
         meter.stop();
         String line = Lines.latency(load.carrier() + " paced", load.size(), rate, histogram) + "  "
                 + Lines.usage(meter.all(), count);

@@ -25,31 +25,31 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "peers",
-        description = "CPU time a message, threads and heap a peer as the number of peers doubles",
+        description = "Measure CPU time, threads and heap as the number of peers grows.",
         mixinStandardHelpOptions = true)
 final class Peers implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--from", description = "peers to begin with (default ${DEFAULT-VALUE})")
+    @Option(names = "--from", description = "initial number of peers (default ${DEFAULT-VALUE})")
     private int from = 1;
 
-    @Option(names = "--to", description = "peers to end with (default ${DEFAULT-VALUE})")
+    @Option(names = "--to", description = "maximum number of peers (default ${DEFAULT-VALUE})")
     private int to = 256;
 
-    @Option(names = "--factor", description = "how many times as many each step has (default ${DEFAULT-VALUE})")
+    @Option(names = "--factor", description = "growth factor per step (default ${DEFAULT-VALUE})")
     private int factor = 2;
 
-    @Option(names = "--size", description = "bytes of data per entry, 8 or more (default ${DEFAULT-VALUE})")
+    @Option(names = "--size", description = "data bytes per entry, at least 8 (default ${DEFAULT-VALUE})")
     private int size = 128;
 
-    @Option(names = "--count", description = "messages in all, to the peers in turn (default ${DEFAULT-VALUE})")
+    @Option(names = "--count", description = "total messages, sent round-robin (default ${DEFAULT-VALUE})")
     private long count = 1_000_000;
 
-    @Option(names = "--window", description = "messages on the way to each peer (default ${DEFAULT-VALUE})")
+    @Option(names = "--window", description = "maximum messages in flight per peer (default ${DEFAULT-VALUE})")
     private long window = 2_048;
 
-    @Option(names = "--warm-up", description = "seconds before each run (default ${DEFAULT-VALUE})")
+    @Option(names = "--warm-up", description = "warm-up time per step in seconds (default ${DEFAULT-VALUE})")
     private int warmUpSeconds = 8;
 
     @Mixin
@@ -87,14 +87,14 @@ final class Peers implements Callable<Integer> {
         Cost first = costs.get(0);
         Cost last = costs.get(costs.size() - 1);
         out.println(Lines.format(
-                "rafthttp %d peers beside %d: %.2f x the CPU a message, %d threads more, %d KiB of heap a peer,"
-                        + " %.0f messages a second to all, at %.3f us of CPU each",
+                "rafthttp %d peers vs. %d: %.2f x the CPU per message, %d additional threads, %d KiB of heap per peer,"
+                        + " %.0f messages per second in total, at %.3f us of CPU each",
                 last.peers(),
                 first.peers(),
                 last.cpuMicros() / first.cpuMicros(),
                 last.threads() - first.threads(),
                 last.heapKiB(),
-                last.messagesASecond(),
+                last.messagesPerSecond(),
                 last.cpuMicros()));
         out.flush();
     }
@@ -106,12 +106,12 @@ final class Peers implements Callable<Integer> {
         try (RafthttpLink link = new RafthttpLink(peers, load::arrived)) {
             long unconnected = Heap.liveBytes();
             link.connect();
-            long heapAPeer = Math.max(0, Heap.liveBytes() - unconnected) / (2L * peers);
+            long heapPerPeer = Math.max(0, Heap.liveBytes() - unconnected) / (2L * peers);
             load.warmUp(link, count, warmUpSeconds);
             long before = cpu.nanos();
             double seconds = load.run(link, count);
             double cpuMicros = (cpu.nanos() - before) / 1e3 / count;
-            Cost cost = new Cost(peers, cpuMicros, senderThreads(), heapAPeer >> 10, count / seconds);
+            Cost cost = new Cost(peers, cpuMicros, senderThreads(), heapPerPeer >> 10, count / seconds);
             out.println(Lines.format(
                     "rafthttp peers=%d size=%d window=%d n=%d  %s  cpu %.2f us/msg  threads %d  heap %d KiB/peer",
                     peers,
@@ -135,5 +135,5 @@ final class Peers implements Callable<Integer> {
     }
 
     /** The result of one step: CPU time per message, sender threads, heap per idle peer, and total throughput. */
-    private record Cost(int peers, double cpuMicros, long threads, long heapKiB, double messagesASecond) {}
+    private record Cost(int peers, double cpuMicros, long threads, long heapKiB, double messagesPerSecond) {}
 }

@@ -21,11 +21,11 @@ import picocli.CommandLine.Spec;
 /** Measures throughput and wire bytes while replaying a captured stream. */
 @Command(
         name = "replay",
-        description = "messages per second and wire bytes of a captured stream",
+        description = "Measure throughput and wire bytes for a captured stream.",
         mixinStandardHelpOptions = true)
 final class Replay implements Callable<Integer> {
     static final String CAPTURE =
-            "the body of a msgappv2 stream without blocks, to replay (default: a leader's under Kubernetes)";
+            "msgappv2 stream body to replay, without block framing (default: the bundled Kubernetes capture)";
 
     @Spec
     private CommandSpec spec;
@@ -42,10 +42,10 @@ final class Replay implements Callable<Integer> {
     @Option(names = "--count", description = "messages per run; the capture repeats (default ${DEFAULT-VALUE})")
     private long count = 100_000;
 
-    @Option(names = "--window", description = "messages that may be on the way (default ${DEFAULT-VALUE})")
+    @Option(names = "--window", description = "maximum messages in flight (default ${DEFAULT-VALUE})")
     private long window = 2_048;
 
-    @Option(names = "--warm-up", description = "seconds before the first run (default ${DEFAULT-VALUE})")
+    @Option(names = "--warm-up", description = "warm-up time in seconds (default ${DEFAULT-VALUE})")
     private int warmUpSeconds = 8;
 
     @Override

@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
 /** Runs all benchmarks and generates the benchmark page. */
 @Command(
         name = "report",
-        description = "measures for about 25 minutes, and writes docs/design/benchmarks.md with its charts",
+        description = "Run all benchmarks (about 25 minutes) and write docs/design/benchmarks.md.",
         mixinStandardHelpOptions = true)
 final class Report implements Callable<Integer> {
     private static final List<String> PEERS = List.of("go", "go-3.4", "grpc", "tcp", "no-compression");
@@ -51,13 +51,13 @@ final class Report implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--rounds", description = "how often each runs (default ${DEFAULT-VALUE})")
+    @Option(names = "--rounds", description = "number of rounds (default ${DEFAULT-VALUE})")
     private int rounds = 3;
 
-    @Option(names = "--out", paramLabel = "DIR", description = "the root of the documentation (default docs)")
+    @Option(names = "--out", paramLabel = "DIR", description = "documentation directory (default docs)")
     private Path docs = Checkout.resolve("docs");
 
-    @Option(names = "--quick", description = "for seconds each, to see that everything works; measures nothing")
+    @Option(names = "--quick", description = "run a short smoke test; the results are not meaningful")
     private boolean quick;
 
     private final List<Chart> charts = new ArrayList<>();
@@ -66,9 +66,9 @@ final class Report implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Arguments.atLeast(spec.commandLine(), "--rounds", rounds, 1);
         PrintWriter err = spec.commandLine().getErr();
-        Optional<String> obstacle = SlowLink.obstacle();
-        if (obstacle.isPresent()) {
-            err.println("the link of 100 Mbit/s cannot be made: " + obstacle.get());
+        Optional<String> unavailableReason = SlowLink.unavailableReason();
+        if (unavailableReason.isPresent()) {
+            err.println("cannot create the 100 Mbit/s link: " + unavailableReason.get());
             return 1;
         }
         String commit = Checkout.commit();
@@ -79,7 +79,7 @@ final class Report implements Callable<Integer> {
         measureMicroRaft(err);
 
         String run = "Commit `" + commit + "`, " + runner.machine(programs) + ". Medians of " + rounds + " rounds."
-                + (quick ? " **Run with `--quick`: the numbers mean nothing.**" : "");
+                + (quick ? " **Run with `--quick`: the results are not meaningful.**" : "");
         String template = Files.readString(Checkout.resolve("tests/bench/src/main/templates/benchmarks.md.in"));
         new Page(template, run, charts).write(docs);
         return measureGoStore();

@@ -13,17 +13,17 @@ import picocli.CommandLine.Option;
 
 /** Options that set the number of runs and whether each run waits for a line on standard input. */
 final class Runs {
-    @Option(names = "--runs", description = "how many to print (default ${DEFAULT-VALUE})")
+    @Option(names = "--runs", description = "number of runs (default ${DEFAULT-VALUE})")
     private int runs;
 
     @Option(
             names = "--on-demand",
             description =
-                    "before each run print \"" + Lines.READY + "\" and wait for a line of standard input; end with it")
+                    "print \"" + Lines.READY + "\" and read a line from standard input before each run; exit on EOF")
     private boolean onDemand;
 
     private @Nullable BufferedReader input;
-    private int begun;
+    private int started;
 
     /** @param runs the default number of runs */
     Runs(int runs) {
@@ -40,14 +40,14 @@ final class Runs {
 
     /** Waits until the next run may start. Returns false if there are no more runs. */
     boolean next(PrintWriter out) {
-        if (begun == runs || onDemand && !isTold(out)) {
+        if (started == runs || onDemand && !awaitTrigger(out)) {
             return false;
         }
-        begun++;
+        started++;
         return true;
     }
 
-    private boolean isTold(PrintWriter out) {
+    private boolean awaitTrigger(PrintWriter out) {
         if (input == null) {
             input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         }
@@ -56,7 +56,7 @@ final class Runs {
         try {
             return input.readLine() != null;
         } catch (IOException e) {
-            throw new UncheckedIOException("standard input cannot be read", e);
+            throw new UncheckedIOException("cannot read standard input", e);
         }
     }
 }

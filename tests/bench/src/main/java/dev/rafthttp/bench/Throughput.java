@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 /** Measures MsgApp throughput and CPU time per message between two members. */
 @Command(
         name = "throughput",
-        description = "messages per second, and CPU time per message",
+        description = "Measure throughput and CPU time per message.",
         mixinStandardHelpOptions = true)
 final class Throughput implements Callable<Integer> {
     @Spec
@@ -33,7 +33,7 @@ final class Throughput implements Callable<Integer> {
     @Option(names = "--count", description = "messages per run (default ${DEFAULT-VALUE})")
     private long count = 300_000;
 
-    @Option(names = "--window", description = "messages that may be on the way (default ${DEFAULT-VALUE})")
+    @Option(names = "--window", description = "maximum messages in flight (default ${DEFAULT-VALUE})")
     private long window = 2_048;
 
     @Option(names = "--random", description = "fill the entries with random bytes instead of zeros")

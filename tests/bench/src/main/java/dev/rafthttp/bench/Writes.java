@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
 /** Measures the effect of the transport on the write performance of a replicated store. */
 @Command(
         name = "writes",
-        description = "writes to a replicated store over different transports; Markdown tables of medians",
+        description = "Measure writes to a replicated store over different transports.",
         mixinStandardHelpOptions = true)
 final class Writes implements Callable<Integer> {
     @Spec
@@ -34,51 +34,51 @@ final class Writes implements Callable<Integer> {
     @Option(
             names = "--stores",
             split = ",",
-            description = "some of ${COMPLETION-CANDIDATES}, separated by commas (default ${DEFAULT-VALUE})")
+            description = "comma-separated stores: ${COMPLETION-CANDIDATES} (default ${DEFAULT-VALUE})")
     private List<StoreKind> kinds = List.of(StoreKind.GO_ETCD, StoreKind.GO_HAPROXY, StoreKind.GO_SIDECAR);
 
-    @Option(
-            names = "--log",
-            split = ",",
-            description = "where the members keep their logs; a table for each (default ${DEFAULT-VALUE})")
+    @Option(names = "--log", split = ",", description = "Raft log locations, one table each (default ${DEFAULT-VALUE})")
     private List<LogLocation> logs = List.of(LogLocation.MEMORY, LogLocation.DISK);
 
     @Option(
             names = "--writers",
             split = ",",
-            description = "concurrent clients, one number or several (default ${DEFAULT-VALUE})")
+            description = "comma-separated numbers of concurrent clients (default ${DEFAULT-VALUE})")
     private List<Integer> writers = List.of(64, 1);
 
-    @Option(names = "--size", description = "bytes of each value (default ${DEFAULT-VALUE})")
+    @Option(names = "--size", description = "value size in bytes (default ${DEFAULT-VALUE})")
     private int size = 128;
 
     @Option(
             names = "--first",
-            description = "seconds to measure right after the start, or 0 (default ${DEFAULT-VALUE})")
+            description =
+                    "duration of the cold-start measurement in seconds, or 0 to skip it (default ${DEFAULT-VALUE})")
     private int firstSeconds = 5;
 
     @Option(
             names = "--warm-up",
-            description = "seconds after that, for stores with a JVM; a fifth of it before each smaller number of"
+            description = "JVM warm-up time in seconds; one fifth of it is repeated for each smaller number of"
                     + " writers (default ${DEFAULT-VALUE})")
     private int warmUpSeconds = 25;
 
-    @Option(names = "--seconds", description = "of each warm measurement (default ${DEFAULT-VALUE})")
+    @Option(
+            names = "--seconds",
+            description = "duration of each warm measurement in seconds (default ${DEFAULT-VALUE})")
     private int seconds = 4;
 
-    @Option(names = "--rounds", description = "how often each store is started and measured (default ${DEFAULT-VALUE})")
+    @Option(names = "--rounds", description = "number of rounds; each restarts the store (default ${DEFAULT-VALUE})")
     private int rounds = 3;
 
     @Option(
             names = "--launcher",
             paramLabel = "FILE",
-            description = "bin/rafthttp of the distribution to measure (default: this checkout's, with a new cache)")
+            description = "bin/rafthttp launcher to measure (default: this checkout, with a fresh startup cache)")
     private @Nullable Path launcher;
 
     @Option(
             names = "--out",
             paramLabel = "DIR",
-            description = "also replaces the tables in design/benchmarks.md below this directory, such as docs")
+            description = "documentation directory in which to update the tables of design/benchmarks.md")
     private @Nullable Path docs;
 
     @Override

@@ -39,7 +39,7 @@ class CommandsIT {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
-    void shouldPrintOneLineOfThroughputWhenRunOnce(Carrier carrier) {
+    void shouldPrintThroughputResult(Carrier carrier) {
         int status = run(("throughput --runs 1 --warm-up 0 --count 300 --window 16 --entries 2 --transport " + carrier)
                 .split(" "));
 
@@ -53,7 +53,7 @@ class CommandsIT {
         "replay --peer-compression zstd, replay n=300  \\d+ msg/s",
         "throughput --random --peer-compression zstd --peer-checksums off, size=128 .* MB/s"
     })
-    void shouldPrintOneLineWhenItCompresses(String command, String line) {
+    void shouldPrintResultWithCompression(String command, String line) {
         int status = run((command + " --runs 1 --warm-up 0 --count 300").split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
@@ -62,7 +62,7 @@ class CommandsIT {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
-    void shouldPrintHeartbeatsAndRatesWhenRunMixed(Carrier carrier) {
+    void shouldPrintLatencyAndRatesInMixedMode(Carrier carrier) {
         int status = run(("mixed --runs 1 --warm-up 0 --size 100000 --count 300 --transport " + carrier).split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
@@ -73,7 +73,7 @@ class CommandsIT {
     @ParameterizedTest
     @EnabledOnOs(OS.LINUX) // Context switch counts require Linux.
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
-    void shouldPrintWhatAMessageTakesWhenPaced(Carrier carrier) {
+    void shouldPrintLatencyAndCpuInPacedMode(Carrier carrier) {
         int status = run(("paced --runs 1 --warm-up 0 --seconds 1 --rate 200 --transport " + carrier).split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
@@ -84,7 +84,7 @@ class CommandsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"throughput --count 10", "peers --to 2 --factor 2 --count 10"})
-    void shouldBeginEachRunWhenStandardInputSaysSo(String command) {
+    void shouldStartOneRunPerInputLine(String command) {
         InputStream own = System.in;
         System.setIn(new ByteArrayInputStream("\n\n".getBytes(StandardCharsets.US_ASCII)));
         int status;
@@ -105,7 +105,7 @@ class CommandsIT {
 
     @ParameterizedTest
     @CsvSource({"--from 1 --to 2, 1", "--from 1 --to 2, 2"})
-    void shouldPrintOneLineAStepWhenPeersDouble(String range, int peers) {
+    void shouldPrintOneLinePerPeerCount(String range, int peers) {
         int status = run(("peers --count 200 --warm-up 0 " + range).split(" "));
 
         assertThat(status).as(err.toString()).isEqualTo(CommandLine.ExitCode.OK);
@@ -118,13 +118,13 @@ class CommandsIT {
                 .last()
                 .asString()
                 .matches(
-                        "rafthttp 2 peers beside 1: .* x the CPU a message, -?\\d+ threads more, \\d+ KiB of heap a peer,"
-                                + " \\d+ messages a second to all, at [\\d.]+ us of CPU each");
+                        "rafthttp 2 peers vs. 1: .* x the CPU per message, -?\\d+ additional threads, \\d+ KiB of heap per peer,"
+                                + " \\d+ messages per second in total, at [\\d.]+ us of CPU each");
     }
 
     @Test
     @EnabledOnOs(OS.LINUX) // Context switch counts require Linux.
-    void shouldCompareSidecarsWithEachOtherTransportWhenItWrites() {
+    void shouldCompareWritePerformanceAcrossTransports() {
         int status = run(
                 "writes",
                 "--stores=go-etcd,go-haproxy,go-sidecar,go-post",
@@ -158,26 +158,26 @@ class CommandsIT {
 
     @ParameterizedTest
     @CsvSource({
-        "throughput --size 7, --size is 7",
-        "throughput --entries 0, --entries is 0",
-        "throughput --window 0, --window is 0",
+        "throughput --size 7, --size must be at least 8",
+        "throughput --entries 0, --entries must be at least 1",
+        "throughput --window 0, --window must be at least 1",
         "throughput --transport pigeon, pigeon",
         "replay --transport tcp --peer-compression zstd, cannot be used with --transport tcp",
-        "paced --rate 0, --rate is 0",
-        "mixed --count 0, --count is 0",
-        "peers --from 3 --to 2, --to is 2",
-        "compare --rounds 0, --rounds is 0",
+        "paced --rate 0, --rate must be at least 1",
+        "mixed --count 0, --count must be at least 1",
+        "peers --from 3 --to 2, --to must be at least 3",
+        "compare --rounds 0, --rounds must be at least 1",
         "compare --scenario nothing, nothing",
         "compare --peers pigeon, pigeon",
-        "paced --seconds 0, --seconds is 0",
-        "writes --writers 0, --writers is 0",
+        "paced --seconds 0, --seconds must be at least 1",
+        "writes --writers 0, --writers must be at least 1",
         "writes --stores pigeon, pigeon",
     })
-    void shouldSayWhatIsWrongWhenAnArgumentIs(String arguments, String said) {
+    void shouldRejectInvalidArgument(String arguments, String expectedError) {
         int status = run(arguments.split(" "));
 
         assertThat(status).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(err.toString()).contains(said);
+        assertThat(err.toString()).contains(expectedError);
         assertThat(out.toString()).isEmpty();
     }
 }

@@ -31,7 +31,7 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
                 if (scenario.isForSidecars()) {
                     contenders.add(of(scenario, program, Carrier.SIDECAR));
                 }
-            } else if (!program.isOurs() && scenario.takes(program.name())) {
+            } else if (!program.isOurs() && scenario.includes(program.name())) {
                 List<String> options = program.isGo()
                         ? List.of()
                         : Variant.find(program.name())
@@ -44,7 +44,7 @@ public record Contender(Program program, Carrier carrier, List<String> options) 
     }
 
     private static Contender of(Scenario scenario, Program build, Carrier carrier) {
-        List<String> options = scenario.isOursAlone() ? List.of() : List.of("--transport", carrier.toString());
+        List<String> options = scenario.isRafthttpOnly() ? List.of() : List.of("--transport", carrier.toString());
         return new Contender(build, carrier, options);
     }
 

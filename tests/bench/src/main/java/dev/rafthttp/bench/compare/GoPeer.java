@@ -31,7 +31,7 @@ public enum GoPeer {
         Optional<String> missing(Path source) {
             return Files.isDirectory(ETCD_3_4)
                     ? Optional.empty()
-                    : Optional.of("there is no " + ETCD_3_4 + "; install golang-etcd-server-dev");
+                    : Optional.of(ETCD_3_4 + " not found; install golang-etcd-server-dev");
         }
 
         @Override
@@ -73,14 +73,14 @@ public enum GoPeer {
      *
      * @param module the directory of the bench module
      */
-    public Optional<String> obstacle(Path module) throws IOException, InterruptedException {
+    public Optional<String> unavailableReason(Path module) throws IOException, InterruptedException {
         Path source = source(module);
         if (!Files.isDirectory(source)) {
-            return Optional.of("there is no " + source + "; run from a checkout");
+            return Optional.of(source + " not found; run from a checkout");
         }
         boolean hasGo = Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder, "go")));
-        return hasGo ? missing(source) : Optional.of("there is no go on the PATH; install it");
+                .anyMatch(directory -> Files.isExecutable(Path.of(directory, "go")));
+        return hasGo ? missing(source) : Optional.of("go not found on the PATH");
     }
 
     /** Returns any missing prerequisite other than the {@code go} command. */
@@ -89,7 +89,7 @@ public enum GoPeer {
         String installed = goVersion();
         return minor(installed) >= needed
                 ? Optional.empty()
-                : Optional.of("it needs Go 1." + needed + ", and there is \"" + installed + "\"");
+                : Optional.of("requires Go 1." + needed + ", found " + installed);
     }
 
     private static String goVersion() {

@@ -120,9 +120,9 @@ public record Runner(
     }
 
     private void addGo(GoPeer go, List<Program> programs) throws IOException, InterruptedException {
-        Optional<String> obstacle = go.obstacle(MODULE);
-        if (obstacle.isPresent()) {
-            progress.println(go + " is skipped: " + obstacle.get());
+        Optional<String> unavailableReason = go.unavailableReason(MODULE);
+        if (unavailableReason.isPresent()) {
+            progress.println(go + " skipped: " + unavailableReason.get());
         } else {
             programs.add(new Program(go.toString(), List.of(go.program(MODULE).toString())));
         }

@@ -47,7 +47,7 @@ public enum Scenario {
     }
 
     /** Returns whether only rafthttp runs this scenario. */
-    boolean isOursAlone() {
+    boolean isRafthttpOnly() {
         return this == PEERS;
     }
 
@@ -72,7 +72,7 @@ public enum Scenario {
     }
 
     /** Returns whether the given alternative runs this scenario. */
-    boolean takes(String peer) {
+    boolean includes(String peer) {
         if (peer.equals(Variant.NO_CHECKSUMS.toString())) {
             return this == THROUGHPUT_128 || this == THROUGHPUT_1M;
         }
@@ -83,7 +83,7 @@ public enum Scenario {
             return this == REPLAY
                     || (this == REPLAY_100MBIT && GoPeer.find(peer).isPresent());
         }
-        return !isOursAlone();
+        return !isRafthttpOnly();
     }
 
     /**
@@ -92,10 +92,10 @@ public enum Scenario {
      * @param quick whether to shorten the run to a smoke test
      */
     public List<String> arguments(boolean quick) {
-        return List.of((quick ? quickly() : command).split(" "));
+        return List.of((quick ? quickCommand() : command).split(" "));
     }
 
-    private String quickly() {
+    private String quickCommand() {
         String slow = command.replaceAll(" --warm-up \\d+", "");
         String quick = switch (this) {
             case PEERS -> slow.replace("256", "4") + " --count 500";

@@ -22,14 +22,14 @@ public final class SlowLink {
     }
 
     /** Returns the reason why the link cannot be created, or empty if it can. */
-    public static Optional<String> obstacle() {
+    public static Optional<String> unavailableReason() {
         // Use a shell so that a missing unshare yields an exit status instead of an exception.
         List<String> trial = new ArrayList<>(List.of("sh", "-c", "\"$@\"", "sh"));
         trial.addAll(around(List.of("true")));
         Command.Result result = Command.of(trial).run();
         return result.status() == 0
                 ? Optional.empty()
-                : Optional.of("it needs unshare, ip, tc and the right to make namespaces: "
+                : Optional.of("requires unshare, ip, tc and permission to create namespaces: "
                         + result.output().strip());
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A warmed-up benchmark process that performs runs on demand and is otherwise idle. */
 public final class WarmProgram implements AutoCloseable {
-    static final Duration END_LIMIT = Duration.ofSeconds(30);
+    static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
 
     private final String name;
     private final File errors;
@@ -39,7 +39,7 @@ public final class WarmProgram implements AutoCloseable {
         input = process.process().outputWriter();
         boolean ready = false;
         try {
-            untilReady();
+            readUntilReady();
             ready = true;
         } finally {
             if (!ready) {
@@ -51,20 +51,20 @@ public final class WarmProgram implements AutoCloseable {
     /**
      * Triggers one run and waits for it to finish.
      *
-     * @param shown receives each result line
+     * @param listener receives each result line
      * @return the program's output, followed by the {@link ResidentMemory} lines
      * @throws IOException if the program exits before it is ready for the next run
      */
-    public List<String> run(Consumer<String> shown) throws IOException, InterruptedException {
+    public List<String> run(Consumer<String> listener) throws IOException, InterruptedException {
         input.write('\n');
         input.flush();
-        List<String> lines = untilReady();
+        List<String> lines = readUntilReady();
         lines.addAll(ResidentMemory.lines(process.process().toHandle()));
-        lines.forEach(shown);
+        lines.forEach(listener);
         return lines;
     }
 
-    private List<String> untilReady() throws IOException, InterruptedException {
+    private List<String> readUntilReady() throws IOException, InterruptedException {
         List<String> lines = new ArrayList<>();
         for (@Nullable String line = output.readLine(); line != null; line = output.readLine()) {
             if (line.equals(Lines.READY)) {
@@ -72,7 +72,7 @@ public final class WarmProgram implements AutoCloseable {
             }
             lines.add(line);
         }
-        throw new IOException(name + " ended with status " + process.awaitExit(END_LIMIT) + "; see " + errors);
+        throw new IOException(name + " exited with status " + process.awaitExit(EXIT_TIMEOUT) + "; see " + errors);
     }
 
     /** Stops the program by closing its standard input. */
@@ -80,7 +80,7 @@ public final class WarmProgram implements AutoCloseable {
     public void close() throws IOException {
         try (process) {
             input.close();
-            process.endsWithin(END_LIMIT);
+            process.endsWithin(EXIT_TIMEOUT);
         }
     }
 }

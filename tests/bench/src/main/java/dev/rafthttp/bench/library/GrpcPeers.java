@@ -86,7 +86,7 @@ final class GrpcPeers implements PeerLink {
     public void send(Message message) {
         StreamObserver<Message> stream = streams.get(message.getTo());
         if (stream == null) {
-            throw new IllegalArgumentException("there is no member " + message.getTo());
+            throw new IllegalArgumentException("unknown member " + message.getTo());
         }
         stream.onNext(message);
     }
@@ -113,7 +113,7 @@ final class GrpcPeers implements PeerLink {
             try {
                 callback.process(new Envelope(new MemberId(message.getFrom()), Envelope.NO_GROUP, message));
             } catch (Exception e) {
-                throw new IllegalStateException("a message cannot be taken", e);
+                throw new IllegalStateException("failed to process message", e);
             }
         }
 
@@ -131,7 +131,7 @@ final class GrpcPeers implements PeerLink {
         @Override
         public void onError(Throwable cause) {
             if (Status.fromThrowable(cause).getCode() != Status.Code.UNAVAILABLE) {
-                throw new IllegalStateException("a stream broke", cause);
+                throw new IllegalStateException("gRPC stream failed", cause);
             }
         }
 
@@ -140,7 +140,7 @@ final class GrpcPeers implements PeerLink {
 
         @Override
         public void onNext(Message message) {
-            throw new IllegalStateException("a response where none is sent: " + message.getType());
+            throw new IllegalStateException("unexpected response: " + message.getType());
         }
     }
 }

@@ -12,8 +12,8 @@ import java.util.Map;
 /** MicroRaft over a typical hand-written gRPC transport. */
 public final class MicroRaftOverGrpc extends MicroRaftStore {
 
-    public MicroRaftOverGrpc(Path folder, List<Integer> ports) throws IOException {
-        start(folder, ports);
+    public MicroRaftOverGrpc(Path directory, List<Integer> ports) throws IOException {
+        start(directory, ports);
     }
 
     @Override

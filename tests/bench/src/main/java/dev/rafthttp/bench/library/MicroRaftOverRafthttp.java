@@ -13,8 +13,8 @@ import java.util.List;
 public final class MicroRaftOverRafthttp extends MicroRaftStore {
     private static final String LOOPBACK = "127.0.0.1";
 
-    public MicroRaftOverRafthttp(Path folder, List<Integer> ports) throws IOException {
-        start(folder, ports);
+    public MicroRaftOverRafthttp(Path directory, List<Integer> ports) throws IOException {
+        start(directory, ports);
     }
 
     @Override

@@ -26,13 +26,13 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
     private final List<LogFile> logs = new ArrayList<>();
 
     /** Starts the members without waiting for a leader. */
-    final void start(Path folder, List<Integer> ports) throws IOException {
+    final void start(Path directory, List<Integer> ports) throws IOException {
         List<MemberId> members =
                 IntStream.range(0, MEMBERS).mapToObj(MicroRaftStore::member).toList();
         RaftGroup group = RaftGroup.of(CLUSTER, members);
         for (int i = 0; i < MEMBERS; i++) {
             int index = i;
-            LogFile log = new LogFile(CLUSTER, folder.resolve("log-" + i));
+            LogFile log = new LogFile(CLUSTER, directory.resolve("log-" + i));
             logs.add(log);
             KvNode node = new KvNode(
                     group,
@@ -65,7 +65,7 @@ abstract class MicroRaftStore implements BiConsumer<String, byte[]>, Closeable {
         nodes.stream()
                 .filter(KvNode::isLeader)
                 .max(Comparator.comparingInt(KvNode::term))
-                .orElseThrow(() -> new IllegalStateException("there is no leader"))
+                .orElseThrow(() -> new IllegalStateException("no leader"))
                 .put(key, ByteString.copyFrom(value))
                 .join();
     }

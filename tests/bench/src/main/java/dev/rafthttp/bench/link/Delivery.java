@@ -14,6 +14,6 @@ record Delivery(Consumer<Message> received) implements FrameDecoder.FrameSink {
 
     @Override
     public void linkHeartbeat() {
-        throw new IllegalStateException("a link heartbeat where none is sent");
+        throw new IllegalStateException("unexpected link heartbeat");
     }
 }

@@ -59,7 +59,7 @@ final class GrpcLink implements Link {
         try {
             server.start();
         } catch (IOException e) {
-            throw new UncheckedIOException("the gRPC server cannot listen on loopback", e);
+            throw new UncheckedIOException("failed to start the gRPC server", e);
         }
         channel = NettyChannelBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort()))
@@ -122,7 +122,7 @@ final class GrpcLink implements Link {
     private static final class Responses implements StreamObserver<Message> {
         @Override
         public void onNext(Message message) {
-            throw new IllegalStateException("a response where none is sent: " + message.getType());
+            throw new IllegalStateException("unexpected response: " + message.getType());
         }
 
         @Override

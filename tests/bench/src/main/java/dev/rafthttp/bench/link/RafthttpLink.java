@@ -24,7 +24,7 @@ public final class RafthttpLink implements Link {
      * Stream and dial timeout with multiple receivers. The receiver threads can starve the sender for seconds, and a
      * stream timeout would lose messages. The heartbeat interval is unchanged.
      */
-    private static final Duration CROWDED_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration MULTI_RECEIVER_TIMEOUT = Duration.ofSeconds(15);
 
     private final JettyRaftTransport sender;
     private final List<JettyRaftTransport> receivers = new ArrayList<>();
@@ -82,11 +82,14 @@ public final class RafthttpLink implements Link {
     }
 
     private static JettyRaftTransport open(
-            MemberId id, boolean isCrowded, Consumer<Message> received, Consumer<JettyRaftTransport.Builder> settings) {
+            MemberId id,
+            boolean multiReceiver,
+            Consumer<Message> received,
+            Consumer<JettyRaftTransport.Builder> settings) {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, CLUSTER);
         settings.accept(builder);
-        if (isCrowded) {
-            builder.streamTimeout(CROWDED_TIMEOUT).unreachableTimeout(CROWDED_TIMEOUT);
+        if (multiReceiver) {
+            builder.streamTimeout(MULTI_RECEIVER_TIMEOUT).unreachableTimeout(MULTI_RECEIVER_TIMEOUT);
         }
         JettyRaftTransport transport = builder.listen("127.0.0.1", 0).build(new Receiver(received));
         transport.start();

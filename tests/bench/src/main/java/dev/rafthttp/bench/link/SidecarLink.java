@@ -61,7 +61,7 @@ final class SidecarLink implements Link {
                             "",
                             ""));
         } catch (IOException e) {
-            throw new UncheckedIOException("a sidecar cannot be reached", e);
+            throw new UncheckedIOException("cannot connect to the sidecar", e);
         }
         Thread reader = new Thread(() -> read(received), "node-reader");
         reader.setDaemon(true);
@@ -92,17 +92,17 @@ final class SidecarLink implements Link {
     @Override
     public synchronized void flush() {
         try {
-            for (@Nullable ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
-                String size = Integer.toHexString(piece.remaining()) + "\r\n";
+            for (@Nullable ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+                String size = Integer.toHexString(segment.remaining()) + "\r\n";
                 ByteBuffer end = ByteBuffer.wrap(END_OF_LINE);
-                ByteBuffer[] chunk = {ByteBuffer.wrap(size.getBytes(StandardCharsets.US_ASCII)), piece, end};
+                ByteBuffer[] chunk = {ByteBuffer.wrap(size.getBytes(StandardCharsets.US_ASCII)), segment, end};
                 // Use one gathering write, as HTTP clients do. Separate writes could wake the sidecar three times.
                 while (end.hasRemaining()) {
                     post.write(chunk);
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("the sidecar has ended the post", e);
+            throw new UncheckedIOException("failed to write to the sidecar", e);
         }
         batch.clear();
     }
@@ -119,7 +119,7 @@ final class SidecarLink implements Link {
         } catch (ClosedChannelException e) {
             // Expected on close. The load generator reports any lost messages.
         } catch (IOException e) {
-            throw new UncheckedIOException("the sidecar has ended the response", e);
+            throw new UncheckedIOException("failed to read from the sidecar", e);
         }
     }
 
@@ -142,7 +142,7 @@ final class SidecarLink implements Link {
             post.close();
             response.close();
         } catch (IOException e) {
-            throw new UncheckedIOException("a socket does not close", e);
+            throw new UncheckedIOException("failed to close socket", e);
         } finally {
             sender.close();
             receiver.close();

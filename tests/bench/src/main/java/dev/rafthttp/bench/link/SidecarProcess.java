@@ -21,8 +21,8 @@ import java.util.regex.Pattern;
 /** A {@code bin/rafthttp sidecar} process started from this checkout. */
 public final class SidecarProcess implements AutoCloseable {
     private static final Path CHECKOUT_LAUNCHER = Checkout.resolve("bin/rafthttp");
-    private static final Duration BUILD_LIMIT = Duration.ofMinutes(20);
-    private static final Duration START_LIMIT = Duration.ofMinutes(2);
+    private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(20);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final Pattern ATTACHED_LANES = Pattern.compile("\"(?:msgapp|message)\": \\{\\s*\"attached\": true");
     private static final int LANES = 2;
 
@@ -80,14 +80,14 @@ public final class SidecarProcess implements AutoCloseable {
         awaitStatus("API", status -> true);
     }
 
-    private void awaitStatus(String what, Predicate<String> condition) {
+    private void awaitStatus(String description, Predicate<String> condition) {
         HttpClient http = HttpClient.newHttpClient();
         HttpRequest status = HttpRequest.newBuilder(node.resolve("/v1/status"))
-                .timeout(START_LIMIT)
+                .timeout(START_TIMEOUT)
                 .build();
-        await(what + " of the sidecar at " + node)
-                .atMost(START_LIMIT)
-                .failFast(process + " has ended", () -> !process.isAlive())
+        await(description + " of the sidecar at " + node)
+                .atMost(START_TIMEOUT)
+                .failFast(process + " exited unexpectedly", () -> !process.isAlive())
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> condition.test(
                         http.send(status, BodyHandlers.ofString()).body()));
@@ -103,7 +103,9 @@ public final class SidecarProcess implements AutoCloseable {
 
     /** Rebuilds the distribution if it is out of date, so that measurements exclude the build. */
     public static void build() {
-        Command.of(CHECKOUT_LAUNCHER, "sidecar", "--help").timeout(BUILD_LIMIT).check();
+        Command.of(CHECKOUT_LAUNCHER, "sidecar", "--help")
+                .timeout(BUILD_TIMEOUT)
+                .check();
     }
 
     /** Installs the distribution with a startup cache, as in production, and returns the launcher path. */
@@ -113,7 +115,7 @@ public final class SidecarProcess implements AutoCloseable {
         Command.of("rm", "-rf", home).check();
         Command.of("cp", "-R", Checkout.resolve("apps/dist/target/rafthttp"), home)
                 .check();
-        Command.of(home.resolve("bin/create-cache")).timeout(BUILD_LIMIT).check();
+        Command.of(home.resolve("bin/create-cache")).timeout(BUILD_TIMEOUT).check();
         return home.resolve("bin/rafthttp");
     }
 }

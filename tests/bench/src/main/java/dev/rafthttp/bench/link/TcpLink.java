@@ -47,7 +47,7 @@ final class TcpLink implements Link {
                     new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited()),
                     received);
         } catch (IOException e) {
-            throw new UncheckedIOException("no socket pair over loopback", e);
+            throw new UncheckedIOException("cannot create a loopback socket pair", e);
         }
     }
 
@@ -103,13 +103,13 @@ final class TcpLink implements Link {
 
         void flush() {
             try {
-                for (@Nullable ByteBuffer piece = batch.next(); piece != null; piece = batch.next()) {
-                    while (piece.hasRemaining()) {
-                        out.write(piece);
+                for (@Nullable ByteBuffer segment = batch.next(); segment != null; segment = batch.next()) {
+                    while (segment.hasRemaining()) {
+                        out.write(segment);
                     }
                 }
             } catch (IOException e) {
-                throw new UncheckedIOException("the socket is broken", e);
+                throw new UncheckedIOException("socket I/O failed", e);
             }
             batch.clear();
         }
@@ -123,7 +123,7 @@ final class TcpLink implements Link {
             } catch (ClosedChannelException e) {
                 // Expected on close. The load generator reports any lost messages.
             } catch (IOException e) {
-                throw new UncheckedIOException("the socket is broken", e);
+                throw new UncheckedIOException("socket I/O failed", e);
             }
         }
 
@@ -132,7 +132,7 @@ final class TcpLink implements Link {
                 out.close();
                 in.close();
             } catch (IOException e) {
-                throw new UncheckedIOException("a socket does not close", e);
+                throw new UncheckedIOException("failed to close socket", e);
             }
         }
     }

@@ -30,7 +30,7 @@ public record TemporaryDirectory(Path path) implements AutoCloseable {
                 Files.delete(each);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException(path + " cannot be deleted", e);
+            throw new UncheckedIOException("cannot delete " + path, e);
         }
     }
 }

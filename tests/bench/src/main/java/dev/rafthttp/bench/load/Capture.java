@@ -41,7 +41,7 @@ public final class Capture {
             decoder.decode(ByteBuffer.wrap(in.readAllBytes()), new Readdressing());
         }
         if (messages.isEmpty()) {
-            throw new IOException(file + " has no message");
+            throw new IOException(file + " contains no messages");
         }
     }
 

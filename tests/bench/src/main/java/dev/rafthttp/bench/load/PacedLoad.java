@@ -14,7 +14,7 @@ import org.HdrHistogram.Histogram;
  * omission.
  */
 public final class PacedLoad {
-    private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final long intervalNanos;
     private final Arrivals received = new Arrivals();
@@ -55,20 +55,20 @@ public final class PacedLoad {
         histogram.reset();
         long target = received.count();
         long due = System.nanoTime();
-        long heldUp = 0;
+        long sendDelay = 0;
         while (more.getAsBoolean()) {
             due += intervalNanos;
             for (long wait = due - System.nanoTime(); wait > 0; wait = due - System.nanoTime()) {
                 LockSupport.parkNanos(wait);
             }
             long start = System.nanoTime();
-            link.accept(messages.apply(start - heldUp));
-            heldUp = Math.max(0, heldUp + System.nanoTime() - start - intervalNanos);
+            link.accept(messages.apply(start - sendDelay));
+            sendDelay = Math.max(0, sendDelay + System.nanoTime() - start - intervalNanos);
             target++;
         }
-        long lost = received.await(target, GIVE_UP_NANOS);
+        long lost = received.await(target, TIMEOUT_NANOS);
         if (lost > 0) {
-            throw new IllegalStateException("LOST " + lost + " messages");
+            throw new IllegalStateException("lost " + lost + " messages");
         }
         return histogram;
     }

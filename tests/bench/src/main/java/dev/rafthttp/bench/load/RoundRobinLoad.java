@@ -62,14 +62,14 @@ public final class RoundRobinLoad {
             left[i] = count / left.length + (i < count % left.length ? 1 : 0);
         }
         long allLeft = count;
-        long giveUp = start + WindowedLoad.GIVE_UP_NANOS;
-        while (allLeft > 0 && System.nanoTime() - giveUp < 0) {
+        long deadline = start + WindowedLoad.TIMEOUT_NANOS;
+        while (allLeft > 0 && System.nanoTime() - deadline < 0) {
             long sent = sendInTurn(loads, left);
             allLeft -= sent;
             if (sent == 0) {
-                awaitAnyRefill(loads, left, giveUp);
+                awaitAnyRefill(loads, left, deadline);
             } else {
-                giveUp = System.nanoTime() + WindowedLoad.GIVE_UP_NANOS;
+                deadline = System.nanoTime() + WindowedLoad.TIMEOUT_NANOS;
             }
         }
         loads.forEach(WindowedLoad::awaitAll);
@@ -77,13 +77,13 @@ public final class RoundRobinLoad {
     }
 
     /** Parks until one of the full windows can be refilled. May return spuriously. */
-    private static void awaitAnyRefill(List<WindowedLoad> loads, long[] left, long giveUp) {
+    private static void awaitAnyRefill(List<WindowedLoad> loads, long[] left, long deadline) {
         for (int i = 0; i < left.length; i++) {
             if (left[i] > 0 && loads.get(i).signalAtRefill()) {
                 return;
             }
         }
-        LockSupport.parkNanos(giveUp - System.nanoTime());
+        LockSupport.parkNanos(deadline - System.nanoTime());
     }
 
     /** Sends one message to each receiver whose window is open and returns the number sent. */

@@ -8,7 +8,7 @@ import java.util.function.LongFunction;
 /** Sends messages as fast as possible with a bounded number in flight. Confined to the sending thread. */
 public final class WindowedLoad {
     /** Messages that do not arrive within this timeout count as lost. */
-    static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(100);
+    static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(100);
 
     /** A full window is refilled only once this fraction of it is free, which avoids a wakeup per message. */
     private static final int REFILL_DIVISOR = 8;
@@ -102,12 +102,12 @@ public final class WindowedLoad {
 
     private void failIfAny(long lost) {
         if (lost > 0) {
-            throw new IllegalStateException("LOST " + lost + " of " + sent + " messages");
+            throw new IllegalStateException("lost " + lost + " of " + sent + " messages");
         }
     }
 
     /** Waits for the target count and returns the number of messages still missing at the timeout. */
     private long missing(long target) {
-        return received.await(target, GIVE_UP_NANOS);
+        return received.await(target, TIMEOUT_NANOS);
     }
 }

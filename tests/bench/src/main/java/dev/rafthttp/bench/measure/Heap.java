@@ -13,7 +13,7 @@ import javax.management.openmbean.CompositeData;
  * Measures heap use and GC pauses in this process. The longest pause excludes collections forced by {@link #liveBytes}.
  */
 public final class Heap {
-    private static final String ASKED_FOR = "System.gc()";
+    private static final String EXPLICIT_GC_CAUSE = "System.gc()";
 
     private final AtomicLong longestPauseMillis = new AtomicLong();
 
@@ -33,7 +33,7 @@ public final class Heap {
         if (notification.getUserData() instanceof CompositeData data
                 && GarbageCollectionNotificationInfo.GARBAGE_COLLECTION_NOTIFICATION.equals(notification.getType())) {
             GarbageCollectionNotificationInfo collection = GarbageCollectionNotificationInfo.from(data);
-            if (!collection.getGcCause().equals(ASKED_FOR)) {
+            if (!collection.getGcCause().equals(EXPLICIT_GC_CAUSE)) {
                 longestPauseMillis.accumulateAndGet(collection.getGcInfo().getDuration(), Math::max);
             }
         }

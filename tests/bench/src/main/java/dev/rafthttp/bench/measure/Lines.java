@@ -13,15 +13,15 @@ public final class Lines {
 
     /** Formats a line such as {@code rafthttp size=128 entries=1 n=300000  N msg/s  N MB/s  cpu N us/msg}. */
     public static String throughput(
-            Object carrier, int size, int entries, long count, double seconds, double cpuMicrosAMessage) {
+            Object carrier, int size, int entries, long count, double seconds, double cpuMicrosPerMessage) {
         return format(
                 "%s size=%d entries=%d n=%d  %s  cpu %.2f us/msg",
-                carrier, size, entries, count, rates(count, (double) size * entries, seconds), cpuMicrosAMessage);
+                carrier, size, entries, count, rates(count, (double) size * entries, seconds), cpuMicrosPerMessage);
     }
 
     /** Formats rates as {@code N msg/s  N MB/s}. */
-    public static String rates(long count, double bytesAMessage, double seconds) {
-        return format("%.0f msg/s  %.1f MB/s", count / seconds, count * bytesAMessage / seconds / 1e6);
+    public static String rates(long count, double bytesPerMessage, double seconds) {
+        return format("%.0f msg/s  %.1f MB/s", count / seconds, count * bytesPerMessage / seconds / 1e6);
     }
 
     /** Formats a line such as {@code rafthttp size=128 rate=2000 n=20000 p50=Nus p99=Nus p999=Nus max=Nus}. */
@@ -39,10 +39,9 @@ public final class Lines {
     }
 
     /** Formats resource use as {@code cpu N us/msg  N switches/msg}. */
-    public static String usage(Usage.Reading taken, long count) {
+    public static String usage(Usage.Reading used, long count) {
         return format(
-                "cpu %.2f us/msg  %.2f switches/msg",
-                taken.cpuNanos() / 1e3 / count, (double) taken.switches() / count);
+                "cpu %.2f us/msg  %.2f switches/msg", used.cpuNanos() / 1e3 / count, (double) used.switches() / count);
     }
 
     /** Formats a number for display with at least three digits. */

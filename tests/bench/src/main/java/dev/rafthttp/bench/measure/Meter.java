@@ -11,13 +11,13 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Meter {
     /** Sampling interval. Sampling 150 threads takes a few milliseconds. */
-    private static final long LOOK_SECONDS = 5;
+    private static final long SAMPLE_INTERVAL_SECONDS = 5;
 
     private final Usage own = new Usage(ProcessHandle.current());
     private final List<Usage> others;
     private final Reading ownStart;
     private final Reading othersStart;
-    private final ScheduledExecutorService looks = Executors.newSingleThreadScheduledExecutor(task -> {
+    private final ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "meter");
         thread.setDaemon(true);
         return thread;
@@ -29,7 +29,7 @@ public final class Meter {
         this.others = others.stream().map(Usage::new).toList();
         this.othersStart = readOthers();
         this.ownStart = own.read();
-        looks.scheduleWithFixedDelay(this::read, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
+        sampler.scheduleWithFixedDelay(this::read, SAMPLE_INTERVAL_SECONDS, SAMPLE_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
     private synchronized void read() {
@@ -44,7 +44,7 @@ public final class Meter {
     /** Takes a final sample and stops measuring. */
     public void stop() {
         read();
-        looks.shutdown();
+        sampler.shutdown();
     }
 
     public synchronized Reading others() {

@@ -20,11 +20,11 @@ public enum Metric {
     SIDECARS_SWITCHES(
             "context switches per message of the sidecars alone",
             "sidecars cpu [\\d.]+ us/msg  ([\\d.]+) switches/msg"),
-    PEERS_MESSAGES("messages/s", "(\\d+) messages a second to all"),
+    PEERS_MESSAGES("messages/s", "(\\d+) messages per second in total"),
     PEERS_CPU("CPU µs per message", "at ([\\d.]+) us of CPU each"),
     CPU_GROWTH("CPU per message ÷ one peer's", "([\\d.]+) x the CPU"),
-    THREAD_GROWTH("additional threads", "(-?\\d+) threads more"),
-    PEER_HEAP("KiB of heap per peer at rest", "(\\d+) KiB of heap a peer");
+    THREAD_GROWTH("additional threads", "(-?\\d+) additional threads"),
+    PEER_HEAP("KiB of heap per peer at rest", "(\\d+) KiB of heap per peer");
 
     private final String title;
     private final Pattern pattern;

@@ -20,7 +20,8 @@ public final class ProcessCpu {
     public static long nanos(ProcessHandle process) {
         return process.info()
                 .totalCpuDuration()
-                .orElseThrow(() -> new IllegalStateException("process " + process.pid() + " has no CPU time; it ended"))
+                .orElseThrow(
+                        () -> new IllegalStateException("cannot read the CPU time of exited process " + process.pid()))
                 .toNanos();
     }
 }

@@ -49,7 +49,7 @@ public final class Usage {
                 switchesOf(directory);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("context switches are counted in " + threads + ", which only Linux has", e);
+            throw new UncheckedIOException("cannot read context switches from " + threads + " (Linux only)", e);
         }
         return switches.values().stream().mapToLong(Long::longValue).sum();
     }

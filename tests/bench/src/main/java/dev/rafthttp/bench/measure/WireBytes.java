@@ -31,7 +31,7 @@ public final class WireBytes {
             Matcher bytes = LOOPBACK.matcher(Files.readString(INTERFACES));
             return bytes.find() ? Long.parseLong(bytes.group(1)) : 0;
         } catch (IOException e) {
-            throw new UncheckedIOException(INTERFACES + " cannot be read", e);
+            throw new UncheckedIOException("cannot read " + INTERFACES, e);
         }
     }
 }

@@ -34,7 +34,7 @@ public record Page(String template, String run, List<Chart> charts) {
         String text = PLACEHOLDER.matcher(template).replaceAll(found -> {
             String value = values.get(found.group(1));
             if (value == null) {
-                throw new IllegalStateException("the template has " + found.group() + ", which was not measured");
+                throw new IllegalStateException("no measurement for template placeholder " + found.group());
             }
             return Matcher.quoteReplacement(value);
         });

@@ -159,7 +159,7 @@ final class GoStore implements Store {
                     .until(this::commonLeader, leader -> leader != NO_LEADER);
         } catch (ConditionTimeoutException e) {
             String logs = Stream.concat(proxies.stream(), nodes.stream())
-                    .map(process -> process + " printed\n" + process.output())
+                    .map(process -> process + " output:\n" + process.output())
                     .collect(Collectors.joining("\n"));
             throw new IllegalStateException("no leader within " + ELECTION_TIMEOUT.toSeconds() + " s\n" + logs, e);
         }
@@ -175,7 +175,7 @@ final class GoStore implements Store {
         try (InputStream status = node.resolve("/status").toURL().openStream()) {
             Matcher leader = LEADER.matcher(new String(status.readAllBytes(), StandardCharsets.US_ASCII));
             return leader.find() ? Integer.parseInt(leader.group(1)) - 1 : NO_LEADER;
-        } catch (IOException notListeningYet) {
+        } catch (IOException e) {
             return NO_LEADER;
         }
     }

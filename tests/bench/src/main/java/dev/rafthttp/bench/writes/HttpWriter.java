@@ -58,19 +58,19 @@ final class HttpWriter implements Writer, AutoCloseable {
             socket.write(request);
         }
         response.clear();
-        while (!isWhole()) {
+        while (!isComplete()) {
             if (socket.read(response) < 0) {
-                throw new IOException("the store has closed the connection after: " + text());
+                throw new IOException("store closed the connection; partial response: " + text());
             }
         }
     }
 
     /** Returns whether the response is complete. The store echoes the value, so the body size is known. */
-    private boolean isWhole() throws IOException {
+    private boolean isComplete() throws IOException {
         String text = text();
         int headers = text.indexOf(END_OF_HEADERS);
         if (headers >= 0 && !text.startsWith(OK)) {
-            throw new IOException("the store rejected the write: " + text);
+            throw new IOException("store rejected the write: " + text);
         }
         return headers >= 0 && text.length() == headers + END_OF_HEADERS.length() + size;
     }

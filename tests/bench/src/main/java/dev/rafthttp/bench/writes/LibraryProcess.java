@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LibraryProcess {
     private static final int MEMBERS = 3;
-    private static final long ELECTION_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private LibraryProcess() {}
@@ -77,14 +77,14 @@ public final class LibraryProcess {
 
     /** Retries while the store has no leader, as a client would, so that an election counts as latency. */
     private static void write(BiConsumer<String, byte[]> puts, String key, byte[] value) {
-        long end = System.nanoTime() + ELECTION_LIMIT_NANOS;
+        long end = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
         while (true) {
             try {
                 puts.accept(key, value);
                 return;
-            } catch (RuntimeException notYet) {
+            } catch (RuntimeException e) {
                 if (System.nanoTime() - end > 0) {
-                    throw notYet;
+                    throw e;
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }

@@ -18,7 +18,7 @@ final class LibraryStore implements Store {
     /** Matches the default JVM options of {@code compare}. */
     private static final List<String> JAVA_OPTIONS = List.of("-Xmx2g", "-XX:+UseParallelGC");
 
-    private static final Duration END_LIMIT = Duration.ofSeconds(10);
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
 
     private final TemporaryDirectory directory;
     private final ChildProcess process;
@@ -70,7 +70,7 @@ final class LibraryStore implements Store {
                 return line;
             }
         }
-        throw new IOException(process + " has ended");
+        throw new IOException(process + " exited unexpectedly");
     }
 
     @Override
@@ -78,7 +78,7 @@ final class LibraryStore implements Store {
         try (directory;
                 process) {
             input.close();
-            process.endsWithin(END_LIMIT);
+            process.endsWithin(EXIT_TIMEOUT);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

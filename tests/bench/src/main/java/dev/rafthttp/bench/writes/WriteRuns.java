@@ -62,14 +62,14 @@ public record WriteRuns(
     }
 
     private void measure(StoreKind kind, Store store, WriteTable table) throws IOException, InterruptedException {
-        int most = writers.get(0);
+        int max = writers.get(0);
         table.add(kind, "Start", store.startup(), START_SECONDS, START_CPU);
         if (firstSeconds > 0) {
-            String phase = phase(most) + ", first " + firstSeconds + " s";
-            table.add(kind, phase, store.measure(most, firstSeconds), WRITES, P99);
+            String phase = phase(max) + ", first " + firstSeconds + " s";
+            table.add(kind, phase, store.measure(max, firstSeconds), WRITES, P99);
         }
         for (int number : writers) {
-            int warmUp = number == most ? warmUpSeconds : warmUpSeconds / LATER_WARM_UP_DIVISOR;
+            int warmUp = number == max ? warmUpSeconds : warmUpSeconds / LATER_WARM_UP_DIVISOR;
             if (kind.hasJvm() && warmUp > 0) {
                 store.measure(number, warmUp);
             }

@@ -18,7 +18,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldGiveTheMedianOfTheRoundsRatiosWhenRoundsDiffer() {
+    void shouldReportMedianOfPerRoundRatios() {
         Comparison comparison = new Comparison(Scenario.THROUGHPUT_128, List.of("rafthttp", "go-3.4"));
         for (double[] round : new double[][] {{4000, 1000}, {9000, 1500}, {1000, 500}}) {
             comparison.add("rafthttp", line(round[0], 0.5));
@@ -32,7 +32,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldFillTheColumnOfWireBytesWhenProgramsCountThem() {
+    void shouldShowWireBytesWhenReported() {
         List<String> programs = List.of("rafthttp", "tcp", "go-3.4");
         Comparison comparison = new Comparison(Scenario.THROUGHPUT_128X64, programs);
         comparison.add("rafthttp", List.of(line(9, 1).get(0) + "  wire 120.0 B/msg"));
@@ -49,7 +49,7 @@ class ComparisonTest {
         "RANDOM_4K, rafthttp --peer-compression=zstd; no-compression --peer-compression=off",
         "REPLAY_100MBIT, rafthttp --peer-compression=zstd; go; no-compression --peer-compression=off"
     })
-    void shouldChooseTheContendersWhenAScenarioIsAboutAFeature(Scenario scenario, String expected) {
+    void shouldSelectContendersForScenario(Scenario scenario, String expected) {
         List<Program> programs = Stream.of("rafthttp", "go", "tcp", "no-checksums", "no-compression")
                 .map(name -> new Program(name, List.of()))
                 .toList();
@@ -60,17 +60,17 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldRefuseARoundWhenItsLinesLackANumber() {
+    void shouldRejectRoundWhenMetricIsMissing() {
         Comparison comparison = new Comparison(Scenario.MIXED, List.of("rafthttp", "go-3.4"));
 
-        assertThatThrownBy(() -> comparison.add("go-3.4", List.of("LOST 3 messages")))
+        assertThatThrownBy(() -> comparison.add("go-3.4", List.of("lost 3 messages")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("go-3.4 printed no MB/s")
-                .hasMessageContaining("LOST 3 messages");
+                .hasMessageContaining("lost 3 messages");
     }
 
     @Test
-    void shouldReadEveryNumberWhenALineHasIt() {
+    void shouldParseMetricsFromResultLine() {
         String line = "go mixed size=8 rate=200 n=9 p50=1.5us p99=2.5us p999=3.5us max=4.5us  7 msg/s  8.5 MB/s";
 
         assertThat(Metric.P50.in(line)).hasValue(1.5);
@@ -82,14 +82,14 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldLeaveThePeersCellsEmptyWhenOursRanAlone() {
+    void shouldLeaveCellsEmptyForSkippedPrograms() {
         Comparison comparison = new Comparison(Scenario.PEERS, List.of("rafthttp", "go-3.4"));
         comparison.add(
                 "rafthttp",
                 List.of(
                         "rafthttp peers=1 size=128 window=2048 n=9  7 msg/s  8.5 MB/s  cpu 9.99 us/msg  threads 9  heap 9 KiB/peer",
-                        "rafthttp 256 peers beside 1: 1.60 x the CPU a message, -2 threads more, 93 KiB of heap a peer,"
-                                + " 2100000 messages a second to all, at 0.890 us of CPU each"));
+                        "rafthttp 256 peers vs. 1: 1.60 x the CPU per message, -2 additional threads, 93 KiB of heap per peer,"
+                                + " 2100000 messages per second in total, at 0.890 us of CPU each"));
 
         assertThat(comparison.rows().lines())
                 .containsExactly(
@@ -111,7 +111,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldCompareInProcessAndThroughSidecarsWhenPaced() {
+    void shouldReportLibraryAndSidecarRowsWhenPaced() {
         Comparison comparison = new Comparison(Scenario.PACED, List.of("rafthttp", "go-3.4", "tcp"));
         comparison.add("rafthttp", paced(22, 60, 0));
         comparison.add("rafthttp", Carrier.SIDECAR, paced(110, 250, 200));
@@ -130,7 +130,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldRefuseARoundThroughSidecarsWhenTheirShareIsMissing() {
+    void shouldRejectRoundWhenSidecarMetricsAreMissing() {
         Comparison comparison = new Comparison(Scenario.PACED, List.of("rafthttp"));
 
         assertThatThrownBy(() -> comparison.add("rafthttp", Carrier.SIDECAR, paced(110, 250, 0)))

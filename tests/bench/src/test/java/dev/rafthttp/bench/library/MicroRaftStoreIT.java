@@ -17,11 +17,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MicroRaftStoreIT {
     @ParameterizedTest
     @ValueSource(classes = {MicroRaftOverRafthttp.class, MicroRaftOverGrpc.class})
-    void shouldAcknowledgeAWriteWhenItHasALeader(Class<? extends MicroRaftStore> type, @TempDir Path folder)
+    void shouldAcknowledgeWriteAfterElection(Class<? extends MicroRaftStore> type, @TempDir Path directory)
             throws Exception {
         List<Integer> ports =
                 Stream.generate(FreeUrls::next).limit(3).map(URI::getPort).toList();
-        try (MicroRaftStore store = type.getConstructor(Path.class, List.class).newInstance(folder, ports)) {
+        try (MicroRaftStore store = type.getConstructor(Path.class, List.class).newInstance(directory, ports)) {
             await().atMost(Duration.ofMinutes(1))
                     .ignoreExceptionsInstanceOf(RuntimeException.class)
                     .untilAsserted(() -> store.accept("key", new byte[] {1}));

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LinkIT {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "SIDECAR") // Would trigger a nested build.
-    void shouldDeliverEveryMessageWholeAndInOrderWhenSent(Carrier carrier) {
+    void shouldDeliverMessagesUnchangedAndInOrder(Carrier carrier) {
         Queue<Message> received = new ConcurrentLinkedQueue<>();
         List<Message> sent = new ArrayList<>();
         try (Link link = carrier.open(received::add)) {

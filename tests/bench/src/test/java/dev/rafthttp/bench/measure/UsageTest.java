@@ -17,9 +17,9 @@ class UsageTest {
     private Path threads;
 
     private void thread(String id, long voluntary, long nonvoluntary) throws IOException {
-        Path folder = Files.createDirectories(threads.resolve(id));
+        Path directory = Files.createDirectories(threads.resolve(id));
         Files.writeString(
-                folder.resolve("status"),
+                directory.resolve("status"),
                 "Name:\tjava\nThreads:\t9\nvoluntary_ctxt_switches:\t" + voluntary + "\nnonvoluntary_ctxt_switches:\t"
                         + nonvoluntary + "\n");
     }
@@ -29,7 +29,7 @@ class UsageTest {
     }
 
     @Test
-    void shouldSumBothKindsOfAllThreadsWhenRead() throws IOException {
+    void shouldSumContextSwitchesAcrossThreads() throws IOException {
         thread("10", 100, 1);
         thread("11", 20, 2);
 
@@ -37,7 +37,7 @@ class UsageTest {
     }
 
     @Test
-    void shouldKeepTheCountOfAThreadWhenItHasEnded() throws IOException {
+    void shouldRetainCountOfExitedThread() throws IOException {
         thread("10", 100, 0);
         thread("11", 20, 2);
         Usage usage = usage();
@@ -51,7 +51,7 @@ class UsageTest {
     }
 
     @Test
-    void shouldPassOverAThreadWhenItEndsWhileThreadsAreRead() throws IOException {
+    void shouldSkipThreadWithoutStatusFile() throws IOException {
         thread("10", 100, 0);
         Files.createDirectories(threads.resolve("11"));
 
@@ -59,7 +59,7 @@ class UsageTest {
     }
 
     @Test
-    void shouldSayWhereItLookedWhenThreadsCannotBeListed() {
+    void shouldReportPathWhenThreadsCannotBeListed() {
         Path nowhere = threads.resolve("nowhere");
 
         assertThatThrownBy(() -> new Usage(ProcessHandle.current(), nowhere).read())
@@ -68,21 +68,21 @@ class UsageTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void shouldCountASwitchWhenAThreadOfThisProcessWaits() throws InterruptedException {
+    void shouldCountContextSwitchWhenThreadBlocks() throws InterruptedException {
         Usage usage = new Usage(ProcessHandle.current());
         Reading before = usage.read();
         Thread waiting = new Thread(() -> {});
         waiting.start();
         waiting.join();
 
-        Reading taken = usage.read().minus(before);
+        Reading used = usage.read().minus(before);
 
-        assertThat(taken.switches()).isPositive();
-        assertThat(taken.cpuNanos()).isNotNegative();
+        assertThat(used.switches()).isPositive();
+        assertThat(used.cpuNanos()).isNotNegative();
     }
 
     @Test
-    void shouldDivideByTheMessagesWhenALineIsMade() {
+    void shouldFormatUsagePerMessage() {
         Reading ours = new Reading(150_000_000, 6_000);
         Reading sidecars = new Reading(450_000_000, 3_000);
 

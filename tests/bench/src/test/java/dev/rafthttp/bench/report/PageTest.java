@@ -23,7 +23,7 @@ class PageTest {
     private Path docs;
 
     @Test
-    void shouldListOnlyWhatTheBestAlternativeClearlyBeats() {
+    void shouldListOnlyLossesAboveNoiseThreshold() {
         assertThat(new Chart("a", "µs", Better.LOWER, BARS).losses())
                 .containsExactly("| µs | sidecar: 400 | tcp: 100 | 4.00 × |");
         assertThat(new Chart("a", "MB/s", Better.HIGHER, BARS).losses())
@@ -31,7 +31,7 @@ class PageTest {
     }
 
     @Test
-    void shouldWriteThePageAndBarsToScaleWhenEveryChartIsMeasured() throws IOException {
+    void shouldWritePageWithScaledBars() throws IOException {
         new Page("{{run}}: {{a}}", "today", List.of(new Chart("a", "µs", Better.LOWER, BARS))).write(docs);
 
         assertThat(docs.resolve("design/benchmarks.md"))
@@ -43,7 +43,7 @@ class PageTest {
     }
 
     @Test
-    void shouldKeepTheRestOfThePageWhenASectionIsReplaced() throws IOException {
+    void shouldReplaceOnlyNamedSection() throws IOException {
         new Page("a\n<!--x-->\nold\n<!--/x-->\nb", "today", List.of()).write(docs);
 
         Page.replaceSection(docs, "x", "new\n");
@@ -53,7 +53,7 @@ class PageTest {
     }
 
     @Test
-    void shouldWriteNothingWhenAChartIsMissing() {
+    void shouldWriteNothingWhenChartIsMissing() {
         assertThatThrownBy(() -> new Page("{{b}}", "today", List.of()).write(docs))
                 .hasMessageContaining("{{b}}");
         assertThat(docs).isEmptyDirectory();

@@ -48,7 +48,7 @@ class HttpWriterTest {
     }
 
     @Test
-    void shouldWriteAgainOnTheSameConnectionWhenTheStoreHasResponded() throws Exception {
+    void shouldSupportConsecutiveWrites() throws Exception {
         try (HttpWriter writer = writer()) {
             writer.write();
             writer.write();
@@ -58,7 +58,7 @@ class HttpWriterTest {
     }
 
     @Test
-    void shouldFailOnlyThatWriteWhenTheStoreRejectsIt() throws Exception {
+    void shouldRecoverAfterRejectedWrite() throws Exception {
         status = 503;
         try (HttpWriter writer = writer()) {
             assertThatThrownBy(writer::write).isInstanceOf(IOException.class).hasMessageContaining("503");

@@ -8,11 +8,11 @@ import org.junit.jupiter.api.Test;
 
 class LibraryProcessTest {
     @Test
-    void shouldKeepMeasuringWhenTheLeaderChanges() throws InterruptedException {
+    void shouldKeepMeasuringWhenLeaderChanges() throws InterruptedException {
         AtomicInteger attempts = new AtomicInteger();
         BiConsumer<String, byte[]> store = (key, value) -> {
             if (attempts.incrementAndGet() <= 3) {
-                throw new IllegalStateException("there is no leader");
+                throw new IllegalStateException("no leader");
             }
         };
 

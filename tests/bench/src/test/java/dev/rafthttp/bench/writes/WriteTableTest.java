@@ -20,7 +20,7 @@ class WriteTableTest {
     }
 
     @Test
-    void shouldTakeRatiosWithinEachRoundWhenTheMachineDrifts() {
+    void shouldComputeRatiosWithinEachRound() {
         add(GO_HAPROXY, 1_000, 0);
         add(GO_SIDECAR, 900, 2);
         add(GO_HAPROXY, 2_000, 0);
