@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs each outage on several stores side by side, with one thread per store. A cluster is reused until a scenario fails or
+ * Runs each outage on several stores in parallel, one thread per store. A cluster is reused until a scenario fails or
  * changes it.
  */
 final class Differential {

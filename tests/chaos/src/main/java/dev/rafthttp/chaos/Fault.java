@@ -34,7 +34,7 @@ enum Fault {
             (cluster, member) -> cluster.docker().dropOutbound(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().restoreOutbound(cluster.peers(), member.sidecar())),
 
-    /** Drops all packets between the member and its peers. The member keeps its address, so its connections can survive. */
+    /** Drops all packets to and from the peers. The member keeps its address, so its connections can survive. */
     PARTITION(
             (cluster, member) -> cluster.docker().isolate(cluster.peers(), member.sidecar()),
             (cluster, member) -> cluster.docker().rejoin(cluster.peers(), member.sidecar())),

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
 /**
  * A seeded sequence of membership changes, outages and restarts that always leaves a quorum running.
  *
- * <p>Members and addresses are numbers. A cluster starts with members 1 to 3 at addresses 1 to 3. Member numbers are never reused,
+ * <p>Members and addresses are integers, initially members 1 to 3 at addresses 1 to 3. Member IDs are never reused,
  * but addresses are.
  */
 public final class MembershipSequence {

@@ -53,7 +53,7 @@ final class Extensions {
                         "extension.list",
                         Section.NEGOTIATION,
                         unknown,
-                        "messages and link heartbeats, offering `no-such` and, in a second header, `other,Full-Acks , third`",
+                        "messages, offering `no-such` in one header and `other,Full-Acks , third` in another",
                         "only `full-acks` in the response, and " + counted,
                         Extensions::listed,
                         Precondition.PUSH),

@@ -73,7 +73,7 @@ final class Uploads {
                                 "not enough space for the snapshot")),
                 of(
                         "resumed",
-                        "The response to an offer reports the stored length and digest and invalidates the previous upload ID.",
+                        "A new offer returns the stored length and digest and invalidates the old upload ID.",
                         "a part, a new offer, a part to the old ID, and the rest with a message of a later term",
                         "404 `no such upload` for the old ID; " + DELIVERED,
                         Uploads::resumed),
