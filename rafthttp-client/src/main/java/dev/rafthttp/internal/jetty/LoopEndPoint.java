@@ -5,38 +5,116 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.thread.Invocable;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket that its selector reads with one system call per wake-up. Jetty would make four more to learn that nothing
- * is left. A read that does not fill its buffer has shown that already, and the selector reports what arrives later.
+ * A socket that does a bounded amount of work per <em>turn</em>, which lasts from one selection to the next.
+ *
+ * <p>When the turn is used up, the socket appears empty to its reader, or full to its writer. The caller then waits for
+ * the selector, which serves all other connections first. The limit is below TLS and HTTP, so it also covers input that
+ * no handler sees, such as framing, pipelined requests and discarded bodies. It is a time limit because the cost of a
+ * byte varies by orders of magnitude. A connection that used up its read time gets its next turn on the executor.
  */
 public class LoopEndPoint extends SocketChannelEndPoint {
-    /** The selector's thread if it has emptied the socket since the last wake-up; otherwise null. */
+    /** Read time on the selector thread, for which every other connection waits. */
+    private static final long LOOP_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    /** Read time on any other thread. Long enough to amortize the round trip through the selector. */
+    private static final long POOL_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** Always readable in one turn. Jetty closes a connection if it cannot discard a small unread body at once. */
+    private static final int MIN_TURN_BYTES = 16 << 10;
+
+    /** What selector threads may write in one turn. */
+    private static final int TURN_WRITE_BYTES = 1 << 20;
+
+    /** The cost of a write call, in bytes that take as long to copy. */
+    private static final int WRITE_CALL_BYTES = 4 << 10;
+
+    private final Executor executor;
+
+    // One thread at a time reads, and one writes. A reset by the selector can race with either. Losing it only ends the
+    // turn early, which causes another selection.
+    private volatile long bytesRead;
+    private volatile long bytesWritten;
+    private volatile long firstReadNanos;
+    private volatile boolean readTimeExpired;
+
+    /** The selector thread that has emptied the socket in this turn, or null. */
     private volatile @Nullable Thread drainedBy;
 
-    public LoopEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
+    /** @param executor runs callbacks that may block, and those of a connection that used up its last turn */
+    public LoopEndPoint(
+            SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler, Executor executor) {
         super(channel, selector, key, scheduler);
+        this.executor = executor;
     }
 
     @Override
     public @Nullable Runnable onSelected() {
+        boolean busy = readTimeExpired;
+        readTimeExpired = false;
         drainedBy = null;
-        return super.onSelected();
+        bytesRead = 0;
+        bytesWritten = 0;
+        Runnable task = super.onSelected();
+        if (task == null || (!busy && Invocable.getInvocationType(task) == InvocationType.NON_BLOCKING)) {
+            return task;
+        }
+        try {
+            executor.execute(task);
+        } catch (RejectedExecutionException e) {
+            close(e);
+        }
+        return null;
     }
 
     @Override
     public int fill(ByteBuffer buffer) throws IOException {
-        if (Thread.currentThread().equals(drainedBy) && !isInputShutdown()) {
+        if (isInputShutdown()) {
+            return -1;
+        }
+        if (Thread.currentThread().equals(drainedBy)) {
+            return 0;
+        }
+        boolean onLoop = EventLoopThread.isCurrent();
+        long before = bytesRead;
+        if (before == 0) {
+            firstReadNanos = System.nanoTime();
+        } else if (before >= MIN_TURN_BYTES
+                && System.nanoTime() - firstReadNanos >= (onLoop ? LOOP_TURN_NANOS : POOL_TURN_NANOS)) {
+            readTimeExpired = true;
             return 0;
         }
         int filled = super.fill(buffer);
-        if (buffer.limit() < buffer.capacity() && EventLoopThread.isCurrent()) {
+        bytesRead = before + Math.max(0, filled);
+        // A short read has emptied the socket. Jetty would make four more system calls to confirm that.
+        if (onLoop && buffer.limit() < buffer.capacity()) {
             drainedBy = Thread.currentThread();
         }
         return filled;
+    }
+
+    @Override
+    public boolean flush(ByteBuffer... buffers) throws IOException {
+        if (!EventLoopThread.isCurrent()) {
+            return super.flush(buffers);
+        }
+        long before = bytesWritten;
+        long offered = BufferUtil.remaining(buffers);
+        if (before >= TURN_WRITE_BYTES && offered > 0) {
+            return false;
+        }
+        bytesWritten = before + WRITE_CALL_BYTES + offered;
+        return super.flush(buffers);
     }
 }

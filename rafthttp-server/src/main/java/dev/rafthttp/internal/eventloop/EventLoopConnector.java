@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import dev.rafthttp.internal.jetty.LoopEndPoint;
 import dev.rafthttp.internal.jetty.LoopSelector;
-import dev.rafthttp.internal.util.RateLimitedLogger;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -12,62 +11,50 @@ import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
-import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.server.AbstractConnector;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.IO;
-import org.eclipse.jetty.util.thread.Invocable;
-import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Jetty connector for one TCP address or Unix socket, whose connections an {@link EventLoop} serves. It is bound,
- * added to its server, and started, in this order and once. Stopping it closes its connections, frees the address, and
- * waits for the loop, so the loop's own thread must not do that.
+ * A Jetty connector for one TCP address or Unix socket, served by an {@link EventLoop}. Bind it, add it to its server,
+ * and then start it once. Stopping closes its connections, releases the address and waits for the loop, so it must not
+ * be done on the loop thread.
  *
- * <p>Starting it wraps the server's error handler, to avoid a race in Jetty by which a malformed request can corrupt
- * the input of other connections. Set the error handler before that.
+ * <p>Set the server's error handler before starting the connector, which wraps it in a {@link MalformedRequestGuard}.
  */
 public final class EventLoopConnector extends AbstractConnector {
-    /** Connections that may wait to be accepted. With Java's 50, a burst would lose a second to TCP's retries. */
+    /** With Java's default of 50, a burst of connections would lose a second to SYN retransmission. */
     private static final int BACKLOG = 1024;
 
-    private final RateLimitedLogger log = new RateLimitedLogger(EventLoopConnector.class);
     private final EventLoop loop;
     private volatile int sendBufferBytes;
     private volatile @Nullable ServerSocketChannel listener;
     private volatile @Nullable LoopSelector selector;
 
-    /**
-     * Creates a connector.
-     *
-     * @param executor runs what may block, such as handlers. Usually the server's thread pool
-     */
+    /** @param executor runs handlers and other blocking work; usually the server's thread pool */
     public EventLoopConnector(Server server, EventLoop loop, Executor executor, ConnectionFactory... factories) {
         super(server, LoopSelector.pinning(executor), null, null, 0, factories);
         this.loop = loop;
     }
 
-    /** Sets {@code SO_SNDBUF} of the connections, in bytes. By default, or with 0, the system chooses. */
+    /** Sets {@code SO_SNDBUF} for accepted connections. The default, 0, leaves it to the system. */
     public void setSendBufferBytes(int bytes) {
         sendBufferBytes = bytes;
     }
 
     /**
-     * Takes an address. Connections wait until the connector starts.
+     * Binds the address. Connections wait in the backlog until the connector starts.
      *
-     * @param address with port 0, a free port is taken. The file of a Unix socket is never deleted
-     * @throws IOException with the system's reason
+     * @param address port 0 selects a free port. The connector never deletes the file of a Unix socket
      */
     public void bind(SocketAddress address) throws IOException {
         if (address instanceof InetSocketAddress inet && inet.isUnresolved()) {
@@ -88,7 +75,7 @@ public final class EventLoopConnector extends AbstractConnector {
         listener = channel;
     }
 
-    /** The TCP port that {@link #bind} has taken. */
+    /** Returns the bound TCP port. */
     public int getLocalPort() {
         return getTransport().socket().getLocalPort();
     }
@@ -98,7 +85,10 @@ public final class EventLoopConnector extends AbstractConnector {
         return requireNonNull(listener, "the connector is not bound");
     }
 
-    /** Stops listening, also if the connector never started. Open connections go on. Does not block. */
+    /**
+     * Closes the listening socket, even if the connector never started. Open connections are unaffected. Does not
+     * block.
+     */
     public void unbind() {
         IO.close(listener);
         LoopSelector running = selector;
@@ -110,7 +100,7 @@ public final class EventLoopConnector extends AbstractConnector {
 
     @Override
     protected void doStart() throws Exception {
-        Acceptor acceptor = new Acceptor(getTransport());
+        Acceptor acceptor = new Acceptor(getTransport(), getScheduler(), this::acceptOne);
         MalformedRequestGuard.addTo(this);
         super.doStart();
         LoopSelector running = loop.acquire();
@@ -125,7 +115,8 @@ public final class EventLoopConnector extends AbstractConnector {
         if (running != null) {
             selector = null;
             CountDownLatch closed = new CountDownLatch(1);
-            // The first update follows the registration of all accepted sockets, the last one a select that frees them.
+            // The first update runs after all accepted sockets are registered. The last one runs after the select that
+            // releases them.
             running.execute(() -> running.submit(keys -> {
                 running.execute(closed::countDown);
                 keys.keys().forEach(this::closeIfOwn);
@@ -158,84 +149,35 @@ public final class EventLoopConnector extends AbstractConnector {
         return endPoint;
     }
 
-    /** The listening socket, as the selector sees it. */
-    private final class Acceptor implements ManagedSelector.Selectable, ManagedSelector.SelectorUpdate {
-        private final ServerSocketChannel channel;
-
-        Acceptor(ServerSocketChannel channel) {
-            this.channel = channel;
+    private void acceptOne() throws IOException {
+        SocketChannel accepted = getTransport().accept();
+        if (accepted == null) {
+            return;
         }
-
-        @Override
-        public void update(Selector keys) {
-            try {
-                channel.register(keys, SelectionKey.OP_ACCEPT, this);
-            } catch (ClosedChannelException unbound) {
-                LOG.debug("{} was unbound before it accepted a connection", EventLoopConnector.this, unbound);
-            }
-        }
-
-        /** Accepts one connection per select, so that a flood of them does not delay the open ones. */
-        @Override
-        public @Nullable Runnable onSelected() {
-            SocketChannel accepted = null;
-            try {
-                accepted = channel.accept();
-                if (accepted != null) {
-                    loop.register(configured(accepted), EventLoopConnector.this);
-                }
-            } catch (IOException e) {
-                IO.close(accepted);
-                if (channel.isOpen()) {
-                    log.warn("cannot accept a connection: {}", e.getMessage());
-                }
-            }
-            return null;
-        }
-
-        private SocketChannel configured(SocketChannel accepted) throws IOException {
+        try {
             accepted.configureBlocking(false);
             if (accepted.supportedOptions().contains(StandardSocketOptions.TCP_NODELAY)) {
                 accepted.setOption(StandardSocketOptions.TCP_NODELAY, true);
             }
-            return sendBufferBytes == 0
-                    ? accepted
-                    : accepted.setOption(StandardSocketOptions.SO_SNDBUF, sendBufferBytes);
-        }
-
-        @Override
-        public void updateKey() {
-            // The interest never changes.
-        }
-
-        @Override
-        public void replaceKey(SelectionKey key) {
-            // No key is kept.
+            if (sendBufferBytes != 0) {
+                accepted.setOption(StandardSocketOptions.SO_SNDBUF, sendBufferBytes);
+            }
+            loop.register(accepted, this);
+        } catch (IOException e) {
+            // Some systems reject options after a reset. This must not pause the acceptor, or any client could.
+            LOG.debug("failed to configure {}", accepted, e);
+            IO.close(accepted);
         }
     }
 
-    /** A connection of this connector. */
+    /** An accepted socket that reports its opening and closing to this connector. */
     private final class Accepted extends LoopEndPoint {
         Accepted(SocketChannel channel, ManagedSelector managed, SelectionKey key) {
-            super(channel, managed, key, EventLoopConnector.this.getScheduler());
+            super(channel, managed, key, EventLoopConnector.this.getScheduler(), getExecutor());
         }
 
         EventLoopConnector owner() {
             return EventLoopConnector.this;
-        }
-
-        @Override
-        public @Nullable Runnable onSelected() {
-            Runnable task = super.onSelected();
-            if (task == null || Invocable.getInvocationType(task) == InvocationType.NON_BLOCKING) {
-                return task;
-            }
-            try {
-                getExecutor().execute(task);
-            } catch (RejectedExecutionException e) {
-                close(e);
-            }
-            return null;
         }
 
         @Override

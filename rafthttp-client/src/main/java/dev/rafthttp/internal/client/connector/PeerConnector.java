@@ -159,7 +159,8 @@ final class PeerConnector extends ClientConnector {
 
             @Override
             protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
-                EndPoint endPoint = new LoopEndPoint((SocketChannel) channel, selector, key, getScheduler());
+                EndPoint endPoint =
+                        new LoopEndPoint((SocketChannel) channel, selector, key, getScheduler(), getExecutor());
                 endPoint.setIdleTimeout(getIdleTimeout().toMillis());
                 return endPoint;
             }
