@@ -13,12 +13,12 @@ import org.eclipse.jetty.io.SelectorManager;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 
 /**
- * One selector thread that serves any number of {@linkplain EventLoopConnector connectors}, of any Jetty servers. A
- * program that forwards messages between its own port and the transport's gives both the same loop, and then wakes up
- * once for whatever has arrived at either.
+ * One selector thread shared by any number of {@linkplain EventLoopConnector connectors}, even of different Jetty
+ * servers. An application that forwards messages between its own port and the transport's uses one loop for both, and
+ * so wakes up once for both.
  *
- * <p>The loop has a thread while at least one of its connectors runs, so it needs neither starting nor closing.
- * Thread-safe.
+ * <p>The thread runs while at least one connector is started; the loop itself has no lifecycle. It relies on the Jetty
+ * behavior listed in docs/design/jetty.md. Thread-safe.
  */
 public final class EventLoop implements Executor {
     private final Manager manager;
@@ -26,25 +26,19 @@ public final class EventLoop implements Executor {
     /** Guarded by this. */
     private int connectors;
 
-    /**
-     * Creates a loop.
-     *
-     * @param executor gives one thread to the selector, and needs others to open and close connections
-     */
+    /** @param executor provides the selector thread, and further threads to open and close connections */
     public EventLoop(Executor executor) {
         manager = new Manager(executor);
     }
 
-    /**
-     * Whether the current thread is that of a loop, or the selector with which a transport reads what it has dialed.
-     */
+    /** Returns whether the current thread is an event loop or the selector of a transport's client. */
     public static boolean isCurrent() {
         return EventLoopThread.isCurrent();
     }
 
     /**
-     * Postpones a task until the current thread has read all connections that are ready. A write that is postponed like
-     * this carries everything that those reads have brought.
+     * Runs a task after the current thread has read all ready connections, so that one write can carry the output of
+     * all those reads.
      *
      * @param task must not block
      * @throws IllegalStateException unless {@link #isCurrent}
@@ -54,7 +48,7 @@ public final class EventLoop implements Executor {
     }
 
     /**
-     * Runs a task on the loop's thread, between two selects. It is dropped if no connector runs by then.
+     * Runs a task on the loop thread, between two selects. The task is dropped if no connector is running.
      *
      * @param task must not block
      */
@@ -66,7 +60,7 @@ public final class EventLoop implements Executor {
         }
     }
 
-    /** Counts a connector that starts, and returns the running selector. */
+    /** Starts the selector for the first connector, and returns it. */
     synchronized LoopSelector acquire() throws Exception {
         if (connectors == 0) {
             manager.start();
@@ -85,10 +79,10 @@ public final class EventLoop implements Executor {
         manager.accept(accepted, owner);
     }
 
-    /** Leaves each connection to the connector that has accepted it. */
+    /** Delegates the creation of each connection to the connector that accepted it. */
     private static final class Manager extends SelectorManager {
         Manager(Executor executor) {
-            // The scheduler would time connects, of which there are none. It is never started.
+            // The scheduler is never started: it only times out connects, and this selector makes none.
             super(LoopSelector.pinning(executor), new ScheduledExecutorScheduler(), 1);
         }
 
