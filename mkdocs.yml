@@ -85,6 +85,7 @@ nav:
       - design/benchmarks.md
       - design/comparison.md
       - design/compatibility.md
+      - design/jetty.md
       - design/testing.md
       - design/cluster-tests.md
       - design/releasing.md

@@ -1,35 +1,68 @@
 package dev.rafthttp.internal.jetty;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Checks the version of Jetty, which a user's build may have replaced, before a missing method fails in the middle of a stream. */
+/**
+ * Checks the Jetty version at startup, because an application's build may override it.
+ *
+ * <p>The event loop relies on unspecified behavior (docs/design/jetty.md), which any release could change. Untested
+ * patch releases are still accepted, with a warning: rejecting them would block Jetty's security fixes.
+ */
 final class JettyVersion {
-    private static final String LINE = "12.1";
+    private static final Logger LOG = LoggerFactory.getLogger(JettyVersion.class);
 
-    /** The oldest that the tests run on; docs/reference/versioning.md. */
+    private static final String LINE = "12.1";
     private static final int OLDEST_PATCH = 4;
 
-    private static final Pattern RELEASE = Pattern.compile("(\\d+\\.\\d+)\\.(\\w+).*");
+    /** Raise this together with the version in the POM, once {@code JettyAssumptionsTest} passes. */
+    private static final int NEWEST_TESTED_PATCH = 14;
+
+    /** Repackaged without its manifest, Jetty reports no patch number, as in {@code 12.1.z-SNAPSHOT}. */
+    private static final Pattern RELEASE = Pattern.compile("(\\d+\\.\\d+)\\.(\\d{1,9})?.*");
+
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
+
+    enum Support {
+        TESTED,
+        UNTESTED,
+        UNSUPPORTED,
+        UNKNOWN
+    }
 
     private JettyVersion() {}
 
-    /**
-     * @param found Jetty's version. In a jar that was repackaged without its manifest, Jetty knows only its line, as in {@code
-     *     12.1.z-SNAPSHOT}
-     * @throws IllegalStateException if it is not supported
-     */
-    static void check(String found) {
-        Matcher version = RELEASE.matcher(found);
-        if (version.matches() && (!version.group(1).equals(LINE) || isTooOld(version.group(2)))) {
-            throw new IllegalStateException(
-                    "rafthttp needs Jetty " + LINE + "." + OLDEST_PATCH + " or a later " + LINE
-                            + ".x, but found Jetty " + found
-                            + ": import jetty-bom and jetty-ee11-bom in such a version, or with Spring Boot set the property jetty.version");
+    /** Throws {@link IllegalStateException} for an unsupported version, and warns once about an untested one. */
+    static void check(String version) {
+        Support support = support(version);
+        if (support == Support.UNSUPPORTED) {
+            throw new IllegalStateException("rafthttp needs Jetty " + LINE + "." + OLDEST_PATCH + " or a later " + LINE
+                    + ".x, but found Jetty " + version + "; import jetty-bom and jetty-ee11-bom with a supported"
+                    + " version, or set the jetty.version property in Spring Boot");
+        }
+        if (support == Support.UNTESTED && !WARNED.getAndSet(true)) {
+            LOG.warn("Jetty {} is newer than the latest tested version, {}.{}", version, LINE, NEWEST_TESTED_PATCH);
         }
     }
 
-    private static boolean isTooOld(String patch) {
-        return patch.matches("\\d{1,9}") && Integer.parseInt(patch) < OLDEST_PATCH;
+    static Support support(String version) {
+        Matcher release = RELEASE.matcher(version);
+        if (!release.matches()) {
+            return Support.UNKNOWN;
+        }
+        if (!release.group(1).equals(LINE)) {
+            return Support.UNSUPPORTED;
+        }
+        if (release.group(2) == null) {
+            return Support.UNKNOWN;
+        }
+        int patch = Integer.parseInt(release.group(2));
+        if (patch < OLDEST_PATCH) {
+            return Support.UNSUPPORTED;
+        }
+        return patch <= NEWEST_TESTED_PATCH ? Support.TESTED : Support.UNTESTED;
     }
 }

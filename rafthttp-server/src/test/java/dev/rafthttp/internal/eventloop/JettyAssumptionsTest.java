@@ -1,0 +1,464 @@
+package dev.rafthttp.internal.eventloop;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.internal.jetty.LoopSelector;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectableChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.eclipse.jetty.client.BytesRequestContent;
+import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.transport.HttpClientTransportOverHTTP;
+import org.eclipse.jetty.io.AbstractConnection;
+import org.eclipse.jetty.io.AbstractEndPoint;
+import org.eclipse.jetty.io.ClientConnector;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SelectorManager;
+import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.io.ssl.SslHandshakeListener;
+import org.eclipse.jetty.server.AbstractConnectionFactory;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.IO;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.Invocable;
+import org.eclipse.jetty.util.thread.Invocable.InvocationType;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One test for each unspecified Jetty behavior that the event loop relies on. See docs/design/jetty.md. */
+class JettyAssumptionsTest {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+    private static final String GET = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
+
+    private final QueuedThreadPool pool = new QueuedThreadPool();
+    private final Server server = new Server(pool);
+    private final EventLoop loop = new EventLoop(pool);
+    private final List<AutoCloseable> resources = new ArrayList<>();
+
+    @AfterEach
+    void stop() throws Exception {
+        for (AutoCloseable resource : resources) {
+            resource.close();
+        }
+        server.stop();
+    }
+
+    @Test
+    void shouldRunEarlyUpdatesBeforeSelectorHasStarted() throws Exception {
+        AtomicBoolean ran = new AtomicBoolean();
+        SelectorManager manager = new BareManager() {
+            @Override
+            protected ManagedSelector newSelector(int id) {
+                ManagedSelector selector = super.newSelector(id);
+                selector.submit(keys -> ran.set(true));
+                return selector;
+            }
+        };
+
+        start(manager);
+
+        assertThat(ran).isTrue();
+    }
+
+    @Test
+    void shouldKeepSelectorOnItsThreadWhenExecutorIsPinning() throws Exception {
+        ManagedSelector selector = start(new BareManager());
+        Thread selectorThread = threadOf(selector);
+
+        // Without pinning, the selector moves as soon as the pool has a reserved thread.
+        for (int i = 0; i < 100; i++) {
+            CompletableFuture<Thread> taskThread = new CompletableFuture<>();
+            selectOnce(selector, 1, () -> taskThread.complete(Thread.currentThread()), InvocationType.BLOCKING);
+
+            assertThat(taskThread.get(30, SECONDS)).isNotEqualTo(selectorThread);
+            assertThat(threadOf(selector)).isEqualTo(selectorThread);
+        }
+    }
+
+    @Test
+    void shouldRunUpdatesAfterAllSelectedKeys() throws Exception {
+        ManagedSelector selector = start(new BareManager());
+        List<String> order = new CopyOnWriteArrayList<>();
+
+        selectOnce(
+                selector,
+                2,
+                () -> {
+                    order.add("key");
+                    selector.submit(keys -> order.add("update"));
+                },
+                InvocationType.NON_BLOCKING);
+
+        await().until(() -> order.size() == 4);
+        assertThat(order).containsExactly("key", "key", "update", "update");
+    }
+
+    @Test
+    void shouldSelectBetweenUpdateAndUpdateThatItSubmits() throws Exception {
+        ManagedSelector selector = start(new BareManager());
+        List<String> order = new CopyOnWriteArrayList<>();
+
+        selector.submit(first -> {
+            selectOnce(selector, 1, () -> order.add("key"), InvocationType.NON_BLOCKING);
+            selector.submit(second -> selector.submit(third -> order.add("update")));
+        });
+
+        await().until(() -> order.size() == 2);
+        assertThat(order).containsExactly("key", "update");
+    }
+
+    @Test
+    void shouldAttachOwnerToKeyUntilEndPointExists() throws Exception {
+        BlockingQueue<Object> attachments = new LinkedBlockingQueue<>();
+        CompletableFuture<SelectionKey> registered = new CompletableFuture<>();
+        SelectorManager manager = new BareManager() {
+            @Override
+            protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
+                attachments.add(key.attachment());
+                registered.complete(key);
+                return super.newEndPoint(channel, selector, key);
+            }
+        };
+        ManagedSelector selector = start(manager);
+        SocketChannel channel = SocketChannel.open();
+        resources.add(channel.configureBlocking(false));
+
+        manager.accept(channel, "owner");
+
+        assertThat(attachments.poll(30, SECONDS)).isEqualTo("owner");
+        await().until(() -> {
+            threadOf(selector);
+            return registered.get(30, SECONDS).attachment() instanceof EndPoint;
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWaitForSelectorWhenEndPointDeclinesToReadOrWrite(boolean tls) throws Exception {
+        ServerConnector connector = new ServerConnector(server, 0, 1, factories(tls)) {
+            @Override
+            protected SocketChannelEndPoint newEndPoint(
+                    SocketChannel channel, ManagedSelector selector, SelectionKey key) {
+                return new OneCallPerSelection(channel, selector, key, getScheduler());
+            }
+        };
+        connector.setHost(LOOPBACK.getHostAddress());
+        server.addConnector(connector);
+        serve((request, response, callback) -> {
+            response.write(true, Content.Source.asByteBuffer(request), callback);
+            return true;
+        });
+        HttpClient client = client(new ClientConnector() {
+            @Override
+            protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
+                return new OneCallPerSelection((SocketChannel) channel, selector, key, getScheduler());
+            }
+        });
+        byte[] body = new byte[256 << 10];
+        new Random(1).nextBytes(body);
+
+        for (int i = 0; i < 2; i++) {
+            assertThat(newRequest(client, tls, connector.getLocalPort())
+                            .body(new BytesRequestContent(body))
+                            .send()
+                            .getContent())
+                    .isEqualTo(body);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldRunOnlyNonBlockingBodyCallbacksOnSelectorThread(boolean tls) throws Exception {
+        List<Thread> handshakeAndHandler = new CopyOnWriteArrayList<>();
+        EventLoopConnector connector = connector(factories(tls));
+        connector.addBean(new SslHandshakeListener() {
+            @Override
+            public void handshakeSucceeded(Event event) {
+                handshakeAndHandler.add(Thread.currentThread());
+            }
+        });
+        CompletableFuture<Request> handled = new CompletableFuture<>();
+        serve((request, response, callback) -> {
+            handshakeAndHandler.add(Thread.currentThread());
+            return handled.complete(request);
+        });
+        Socket socket = connect(connector, tls);
+        write(socket, "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n");
+        Request request = handled.get(30, SECONDS);
+        // Until the handler has returned, its thread would run the callback. The selector occupies one thread.
+        await().until(() -> pool.getBusyThreads() == 1);
+        CompletableFuture<Thread> reader = new CompletableFuture<>();
+
+        request.demand(Invocable.from(InvocationType.NON_BLOCKING, () -> reader.complete(Thread.currentThread())));
+        write(socket, "x");
+
+        Thread loopThread =
+                CompletableFuture.supplyAsync(Thread::currentThread, loop).get(30, SECONDS);
+        assertThat(reader.get(30, SECONDS)).isEqualTo(loopThread);
+        assertThat(handshakeAndHandler).hasSize(tls ? 2 : 1).doesNotContain(loopThread);
+    }
+
+    @Test
+    void shouldCustomizeOnlyRequestsThatParserAccepted() throws Exception {
+        List<String> customized = new CopyOnWriteArrayList<>();
+        HttpConfiguration http = new HttpConfiguration();
+        http.addCustomizer((request, responseHeaders) -> {
+            customized.add(request.getMethod());
+            return request;
+        });
+        EventLoopConnector connector = connector(new HttpConnectionFactory(http));
+        server.start();
+        Socket socket = connect(connector, false);
+
+        write(socket, GET + "PUT / HTTP/1.1\r\nHost: localhost\r\nContent-Length: none\r\n\r\n");
+
+        assertThat(readAll(socket)).containsSubsequence("HTTP/1.1 404", "HTTP/1.1 400");
+        assertThat(customized).containsExactly("GET");
+    }
+
+    @Test
+    void shouldLetHandlerBorrowReadInterestDuringExchange() throws Exception {
+        EventLoopConnector connector = connector(new HttpConnectionFactory());
+        BlockingQueue<Runnable> exchanges = new LinkedBlockingQueue<>();
+        List<Boolean> borrowed = new CopyOnWriteArrayList<>();
+        serve((request, response, callback) -> exchanges.add(() -> {
+            AbstractEndPoint endPoint = (AbstractEndPoint)
+                    request.getConnectionMetaData().getConnection().getEndPoint();
+            borrowed.add(endPoint.tryFillInterested(Callback.NOOP));
+            borrowed.add(endPoint.getFillInterest().onFail(new CancellationException()));
+            callback.succeeded();
+        }));
+        Socket socket = connect(connector, false);
+
+        for (int i = 0; i < 2; i++) {
+            write(socket, GET);
+            await().until(() -> !exchanges.isEmpty());
+            exchanges.remove().run();
+        }
+
+        assertThat(borrowed).containsExactly(true, true, true, true);
+    }
+
+    @Test
+    void shouldDeferClientAbortUntilDemandCallbackReturns() throws Exception {
+        EventLoopConnector connector = connector(new HttpConnectionFactory());
+        serve((request, response, callback) -> {
+            response.write(false, US_ASCII.encode("x"), Callback.NOOP);
+            return true;
+        });
+        Semaphore entered = new Semaphore(0);
+        Semaphore leave = new Semaphore(0);
+        resources.add(leave::release);
+        CompletableFuture<Void> failed = new CompletableFuture<>();
+        var request = newRequest(client(new ClientConnector()), false, connector.getLocalPort())
+                .onResponseContentSource((response, body) -> body.demand(() -> {
+                    entered.release();
+                    leave.acquireUninterruptibly();
+                }))
+                .onResponseFailure((response, failure) -> failed.complete(null));
+        request.send(result -> {});
+        assertThat(entered.tryAcquire(30, SECONDS)).isTrue();
+
+        CompletableFuture<Boolean> aborted = request.abort(new IOException("aborted by the test"));
+
+        assertThat(failed).isNotDone();
+        leave.release();
+        assertThat(aborted.get(30, SECONDS)).isTrue();
+        failed.get(30, SECONDS);
+    }
+
+    /** A selector manager whose connections do nothing. */
+    private class BareManager extends SelectorManager {
+        BareManager() {
+            super(LoopSelector.pinning(pool), new ScheduledExecutorScheduler(), 1);
+        }
+
+        @Override
+        protected EndPoint newEndPoint(SelectableChannel channel, ManagedSelector selector, SelectionKey key) {
+            return new SocketChannelEndPoint((SocketChannel) channel, selector, key, getScheduler());
+        }
+
+        @Override
+        public Connection newConnection(SelectableChannel channel, EndPoint endPoint, Object attachment) {
+            return new AbstractConnection(endPoint, pool) {
+                @Override
+                public void onFillable() {}
+            };
+        }
+    }
+
+    /** The shortest possible turn: one read and one write per selection. */
+    private static final class OneCallPerSelection extends SocketChannelEndPoint {
+        private final AtomicBoolean mayRead = new AtomicBoolean();
+        private final AtomicBoolean mayWrite = new AtomicBoolean();
+
+        OneCallPerSelection(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
+            super(channel, selector, key, scheduler);
+        }
+
+        @Override
+        public Runnable onSelected() {
+            mayRead.set(true);
+            mayWrite.set(true);
+            return super.onSelected();
+        }
+
+        @Override
+        public int fill(ByteBuffer buffer) throws IOException {
+            return mayRead.getAndSet(false) ? super.fill(buffer) : 0;
+        }
+
+        @Override
+        public boolean flush(ByteBuffer... buffers) throws IOException {
+            return BufferUtil.remaining(buffers) == 0 || (mayWrite.getAndSet(false) && super.flush(buffers));
+        }
+    }
+
+    /** A key that is ready at once, and returns its task a single time. */
+    private record OneShot(SelectableChannel channel, Runnable task) implements ManagedSelector.Selectable {
+        @Override
+        public Runnable onSelected() {
+            IO.close(channel);
+            return task;
+        }
+
+        @Override
+        public void updateKey() {}
+
+        @Override
+        public void replaceKey(SelectionKey key) {}
+    }
+
+    /** Makes the next select return {@code count} keys that each produce the task. */
+    private static void selectOnce(ManagedSelector selector, int count, Runnable task, InvocationType type) {
+        selector.submit(keys -> {
+            try {
+                for (int i = 0; i < count; i++) {
+                    SelectableChannel writable = DatagramChannel.open().configureBlocking(false);
+                    writable.register(keys, SelectionKey.OP_WRITE, new OneShot(writable, Invocable.from(type, task)));
+                }
+            } catch (IOException e) {
+                throw new AssertionError(e);
+            }
+        });
+    }
+
+    private ManagedSelector start(SelectorManager manager) throws Exception {
+        pool.start();
+        manager.start();
+        resources.add(manager::stop);
+        resources.add(pool::stop);
+        return manager.getBean(ManagedSelector.class);
+    }
+
+    private static Thread threadOf(ManagedSelector selector) throws Exception {
+        return CompletableFuture.supplyAsync(Thread::currentThread, task -> selector.submit(keys -> task.run()))
+                .get(30, SECONDS);
+    }
+
+    private EventLoopConnector connector(ConnectionFactory... factories) throws IOException {
+        EventLoopConnector connector = new EventLoopConnector(server, loop, pool, factories);
+        connector.bind(new InetSocketAddress(LOOPBACK, 0));
+        server.addConnector(connector);
+        return connector;
+    }
+
+    private static ConnectionFactory[] factories(boolean tls) throws Exception {
+        if (!tls) {
+            return new ConnectionFactory[] {new HttpConnectionFactory()};
+        }
+        TestCa.Issued issued = new TestCa("ca").issue("server", "localhost", LOOPBACK.getHostAddress());
+        KeyStore keys = KeyStore.getInstance("JKS");
+        keys.load(null, null);
+        keys.setKeyEntry("server", issued.key(), "secret".toCharArray(), new Certificate[] {issued.certificate()});
+        SslContextFactory.Server context = new SslContextFactory.Server();
+        context.setKeyStore(keys);
+        context.setKeyStorePassword("secret");
+        return AbstractConnectionFactory.getFactories(context, new HttpConnectionFactory());
+    }
+
+    private void serve(Request.Handler handler) throws Exception {
+        server.setHandler(new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws Exception {
+                return handler.handle(request, response, callback);
+            }
+        });
+        server.start();
+    }
+
+    private HttpClient client(ClientConnector connector) throws Exception {
+        connector.setSslContextFactory(new SslContextFactory.Client(true));
+        HttpClient client = new HttpClient(new HttpClientTransportOverHTTP(connector));
+        client.start();
+        resources.add(client::stop);
+        return client;
+    }
+
+    private static org.eclipse.jetty.client.Request newRequest(HttpClient client, boolean tls, int port) {
+        return client.newRequest(LOOPBACK.getHostAddress(), port)
+                .scheme(tls ? "https" : "http")
+                .timeout(30, SECONDS);
+    }
+
+    private Socket connect(EventLoopConnector connector, boolean tls) throws Exception {
+        Socket socket;
+        if (tls) {
+            SslContextFactory.Client context = new SslContextFactory.Client(true);
+            context.start();
+            socket = context.newSslSocket();
+        } else {
+            socket = new Socket();
+        }
+        resources.add(socket);
+        socket.connect(new InetSocketAddress(LOOPBACK, connector.getLocalPort()));
+        return socket;
+    }
+
+    private static void write(Socket socket, String text) throws IOException {
+        socket.getOutputStream().write(text.getBytes(US_ASCII));
+    }
+
+    private static String readAll(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), US_ASCII);
+    }
+}
