@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** One member of three, behind its callback; the test is the others. */
+/** Runs one member of a three-member group and simulates the others. */
 class ElectionWatchTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final String GROUP = "group";
@@ -73,14 +73,14 @@ class ElectionWatchTest {
 
     private void hearFromLeaderAndAwaitPreVote() throws IOException {
         process(HEARTBEAT);
-        // The report is made on the node's thread, after the heartbeat.
+        // The report runs on the node's thread, so this waits for the heartbeat to be processed.
         node.getReport().join();
         sent.clear();
 
         await().atMost(LIMIT).until(() -> sent.contains(MessageType.MsgPreVote));
     }
 
-    /** Nothing is committed. */
+    /** A no-op state machine; these tests commit nothing. */
     private static final class Unused implements StateMachine {
         @Override
         public Object runOperation(long commitIndex, Object operation) {

@@ -28,10 +28,10 @@ class MicroRaftCallbackTest {
     private final MicroRaftMessages random = new MicroRaftMessages(1);
     private final RaftpbMapping mapping =
             new RaftpbMapping(MicroRaftMessages.GROUP, new DefaultRaftModelFactory(), OperationCodec.strings());
-    /** The one that the node leads. */
+    /** The term in which the stub node is the leader. */
     private int term;
 
-    /** What the node was asked to do, and who was told of the removal, in order. */
+    /** The calls to the node and the removal listener, in order. */
     private final List<Object> calls = new ArrayList<>();
 
     private final MicroRaftCallback callback = new MicroRaftCallback(ONE, mapping, calls::add);
@@ -142,7 +142,7 @@ class MicroRaftCallbackTest {
         assertThat(calls).containsExactly("terminate", cause);
     }
 
-    /** A leader of which the callback uses four methods. */
+    /** Returns a stub leader with the four methods that the callback uses. */
     private RaftNode node() {
         return (RaftNode) Proxy.newProxyInstance(
                 RaftNode.class.getClassLoader(), new Class<?>[] {RaftNode.class}, (proxy, method, arguments) -> {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three members over real sockets. The last digit of a replica's ID is its member. */
+/** Tests three members over real sockets. The last hex digit of a replica ID is its member ID. */
 class MicroRaftGroupsIT {
     private static final RaftConfig CONFIG = RaftConfig.newBuilder()
             .setLeaderElectionTimeoutMillis(500)
@@ -100,7 +100,7 @@ class MicroRaftGroupsIT {
         eventually().until(() -> threads() == 0);
     }
 
-    /** The large value is uploaded. Both groups usually have snapshots of the same term and index. */
+    /** The large value forces a snapshot upload. Both groups' snapshots usually share a term and index. */
     @ParameterizedTest
     @ValueSource(ints = {1, 600_000})
     void shouldGiveEachNewReplicaTheSnapshotOfItsGroupWhenTheHandlerAddsIt(int bytes) {
@@ -172,7 +172,7 @@ class MicroRaftGroupsIT {
         assertThat(added.getTerm().getLeaderEndpoint()).isEqualTo(added.getLocalEndpoint());
     }
 
-    /** docs/guides/microraft.md shows these lines. */
+    /** This example appears in docs/guides/microraft.md. */
     @Test
     void shouldTakeMemberIdsAsReplicaIdsWhenNothingIsConfigured() {
         MemberEndpoint local = MemberEndpoint.of(0x44, FreeUrls.next().toString());
@@ -209,7 +209,7 @@ class MicroRaftGroupsIT {
         RaftNode node = member(1).add(1, node(1, 0x21, 0x21, 0x12, 0x13)).join();
         eventually().until(() -> member(2).transport().activePeers() == 2);
 
-        // They arrive in order. A node that took one of the first two would refuse the third.
+        // Delivery is ordered, so accepting either of the first two would make the node reject the third as stale.
         eventually().until(() -> {
             member(2)
                     .transport()
@@ -276,7 +276,7 @@ class MicroRaftGroupsIT {
                 .pollInSameThread();
     }
 
-    /** Repeats a call until a leader has completed it. */
+    /** Retries a call until it succeeds on a leader. */
     private <T> T onLeader(long group, Function<RaftNode, CompletableFuture<T>> call) {
         return eventually()
                 .ignoreException(CompletionException.class)
@@ -295,7 +295,7 @@ class MicroRaftGroupsIT {
         onLeader(group, leader -> leader.replicate(value));
     }
 
-    /** A change whose leader is deposed fails, and may be committed all the same. */
+    /** Changes the membership idempotently, because a change that fails on a deposed leader may still be committed. */
     private void change(long group, long replica, MembershipChangeMode mode) {
         RaftEndpoint endpoint = MemberEndpoint.of(replica);
         onLeader(group, leader -> {
@@ -312,7 +312,7 @@ class MicroRaftGroupsIT {
         eventually().until(() -> register(group, replica).value.equals(value));
     }
 
-    /** Has the last operation that is not empty. */
+    /** Stores the last non-empty operation. */
     private static final class Register implements StateMachine {
         private volatile String value = "";
         private volatile boolean isFromSnapshot;

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Groups whose members change, over real sockets. Nothing here adds or removes a peer. */
+/** Tests membership changes over real sockets. The tests never add or remove peers explicitly. */
 class MicroRaftMemberIT {
     private static final ClusterId CLUSTER = new ClusterId(0xcafe);
     private static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
@@ -95,7 +95,7 @@ class MicroRaftMemberIT {
         assertAllConnected();
     }
 
-    /** Member 3 is down while the leader is added, and member 5 was never told of it. */
+    /** Member 3 is down while the leader is added, and member 5 starts without knowing the leader. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldCatchUpWhenTheLeaderIsUnknown(boolean bySnapshot) throws IOException {
@@ -198,7 +198,7 @@ class MicroRaftMemberIT {
                 .pollInSameThread();
     }
 
-    /** Repeats a call until a leader has completed it. */
+    /** Retries a call until it succeeds on a leader. */
     private <T> T onLeader(Function<RaftNode, CompletableFuture<T>> call) {
         return eventually()
                 .ignoreException(CompletionException.class)
@@ -213,7 +213,10 @@ class MicroRaftMemberIT {
                 .orElseThrow();
     }
 
-    /** A change whose leader is deposed fails, and may be committed all the same. MicroRaft refuses to repeat it then. */
+    /**
+     * Changes the membership idempotently. A change that fails on a deposed leader may still be committed, and
+     * MicroRaft would reject the retry.
+     */
     private void change(MemberEndpoint member, MembershipChangeMode mode) {
         onLeader(leader -> {
             RaftGroupMembers members = leader.getCommittedMembers();
@@ -237,7 +240,7 @@ class MicroRaftMemberIT {
         });
     }
 
-    /** The member terminates without being told by the test. */
+    /** Removes a member and waits for it to terminate on its own. */
     private void remove(int id) {
         change(MemberEndpoint.of(id), REMOVE_MEMBER);
         eventually().until(() -> node(id).getStatus() == RaftNodeStatus.TERMINATED);
@@ -249,7 +252,7 @@ class MicroRaftMemberIT {
         node(id).waitFor(index, Duration.ofMinutes(1)).join();
     }
 
-    /** Each member applies a new entry, and its peers are exactly the others, and active. */
+    /** Asserts that every member applies a new entry and has exactly the other members as active peers. */
     private void assertAllConnected() {
         running.forEach((id, member) -> {
             assertReplicatedTo(id);
@@ -289,7 +292,7 @@ class MicroRaftMemberIT {
         }
     }
 
-    /** Keeps entries and members in the form of the mapping, as a store on a disk does. */
+    /** An in-memory store that serializes entries and members with the mapping, as a disk store would. */
     private static final class Store extends NopRaftStore {
         private final NavigableMap<Long, Entry> entries = new TreeMap<>();
         private ByteString initialMembers = ByteString.EMPTY;

@@ -86,7 +86,7 @@ class MicroRaftTransportTest {
         }
     }
 
-    /** A transport with only the two methods that MicroRaft's transport uses. */
+    /** Returns a stub transport with the two methods that the adapter uses. */
     private RaftTransport recording() {
         return (RaftTransport) Proxy.newProxyInstance(
                 RaftTransport.class.getClassLoader(),

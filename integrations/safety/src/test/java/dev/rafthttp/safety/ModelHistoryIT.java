@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The checker sees random histories of a small Raft: of a correct one, and of ones with an error. */
+/** Runs the checker on random histories of a Raft model, with and without injected bugs. */
 @Tag("simulation")
 class ModelHistoryIT {
     private static final long SEED = Seed.or(20261224);
@@ -41,7 +41,7 @@ class ModelHistoryIT {
         }
     }
 
-    /** An overloaded observer misses messages, and sees others late: here by up to the whole history. */
+    /** Simulates an overloaded observer that misses messages or sees them up to an hour late. */
     @ParameterizedTest
     @CsvSource({"0.0, 3600000", "0.5, 0", "0.5, 60000", "0.95, 3600000"})
     void shouldFindNothingWhateverTheObserverMissesOrSeesLate(double loss, long maxDelayMillis) {
@@ -61,7 +61,7 @@ class ModelHistoryIT {
 
             for (Observed observed : history) {
                 checker.saw(observed.message(), observed.timeMillis());
-                // A group has little memory, so facts are also forgotten and learned again.
+                // Groups have a small history, so this also exercises eviction.
                 checker.saw(7, observed.message(), observed.timeMillis());
             }
 

@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The log of a {@link ModelMember}, of which the beginning may be replaced by a snapshot. */
+/** The log of a {@link ModelMember}. A prefix may be compacted into a snapshot. */
 final class ModelLog {
     private final List<Entry> entries = new ArrayList<>();
     private long snapshotIndex;
     private long snapshotTerm;
     private Set<Long> snapshotVoters;
 
-    /** Of the newest entry that changes them, committed or not. */
+    /** The voters from the latest configuration entry, committed or not. */
     private Set<Long> voters;
 
     private long votersIndex;
@@ -34,7 +34,7 @@ final class ModelLog {
         return snapshotIndex + entries.size();
     }
 
-    /** The term of an entry, or 0 if there is none or it is older than the snapshot. */
+    /** Returns the term of an entry, or 0 if the entry is missing or compacted. */
     long term(long index) {
         if (index == snapshotIndex) {
             return snapshotTerm;
@@ -85,7 +85,7 @@ final class ModelLog {
         }
     }
 
-    /** Removes an entry and all after it. */
+    /** Removes all entries from {@code index} on. */
     void truncate(long index) {
         entries.subList((int) Math.max(0, index - snapshotIndex - 1), entries.size())
                 .clear();

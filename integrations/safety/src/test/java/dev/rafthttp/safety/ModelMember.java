@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** A member of a {@link RaftModel}. It speaks as etcd's Raft does. */
+/** A member of a {@link RaftModel}, which uses the message semantics of etcd's Raft. */
 final class ModelMember {
     private static final int ELECTION_MILLIS = 1_000;
     private static final int MAX_ENTRIES = 8;
@@ -33,12 +33,12 @@ final class ModelMember {
     private final int members;
     private final boolean preVote;
 
-    // On disk.
+    // Persistent state.
     private final ModelLog log;
     private long term = 1;
     private long vote;
 
-    // Lost in a restart.
+    // Volatile state.
     private boolean isRunning = true;
     private Role role = Role.FOLLOWER;
     private long commit;
@@ -132,7 +132,7 @@ final class ModelMember {
     private void changeVoters() {
         Set<Long> voters = new TreeSet<>(log.voters());
         long other = anyOther();
-        // Mostly three or more, so that there is something to vote about.
+        // Usually keep at least three voters, so that elections are contested.
         if (!voters.add(other) && (voters.size() > 3 || model.oneIn(10))) {
             voters.remove(other);
         }
@@ -332,7 +332,7 @@ final class ModelMember {
         follow();
         SnapshotMetadata snapshot = message.getSnapshot().getMetadata();
         if (snapshot.getIndex() > commit) {
-            // Entries after the snapshot may be acknowledged.
+            // Keep a matching log, because entries after the snapshot may have been acknowledged.
             if (!log.has(snapshot.getIndex(), snapshot.getTerm())) {
                 log.restore(snapshot, message.getSnapshot().getData());
             }

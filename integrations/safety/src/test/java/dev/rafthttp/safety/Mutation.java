@@ -1,19 +1,19 @@
 package dev.rafthttp.safety;
 
-/** An error that the members of a {@link RaftModel} make, and what it violates first of all. */
+/** A bug to inject into a {@link RaftModel}, and the primary property that it violates. */
 enum Mutation {
     NONE(null),
-    /** A member grants every vote, also after it has voted for another candidate. */
+    /** A member grants votes even after voting for another candidate. */
     DOUBLE_VOTE(SafetyProperty.SINGLE_VOTE),
-    /** Two votes are enough to lead, also among five voters. */
+    /** Two votes form a quorum, even with five voters. */
     TWO_LEADERS(SafetyProperty.ELECTION_SAFETY),
-    /** A member that restarts has lost its newest entries. */
+    /** A member loses its latest entries on restart. */
     LOST_ENTRY(SafetyProperty.LEADER_COMPLETENESS),
-    /** A member that restarts has another content in one of its entries. */
+    /** A member corrupts an entry on restart. */
     REWRITTEN_ENTRY(SafetyProperty.LOG_MATCHING),
-    /** A member that restarts has forgotten its last terms. */
+    /** A member reverts to an earlier term on restart. */
     FORGOTTEN_TERM(SafetyProperty.CURRENT_TERM),
-    /** A leader commits an entry when it has it, without waiting for others. */
+    /** A leader commits entries without waiting for a quorum. */
     EARLY_COMMIT(SafetyProperty.LEADER_COMPLETENESS);
 
     private final SafetyProperty violated;

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.function.ObjLongConsumer;
 
 /**
- * A cluster of five members of a small Raft, in virtual time, from a seed. Messages are lost, late, repeated and overtaken, on
- * their way to the observer between the members and behind it. Members restart, links break in one direction, and voters
- * become learners and voters again.
+ * A seeded, virtual-time simulation of a five-member Raft cluster. Messages are dropped, delayed, duplicated and
+ * reordered, both before and after the observer. Members restart, links fail in one direction, and voters are demoted
+ * and promoted.
  */
 final class RaftModel {
     private static final int MEMBERS = 5;
@@ -36,7 +36,7 @@ final class RaftModel {
     private long scheduled;
     private long observed;
 
-    /** @param observer sees the messages with their time */
+    /** @param observer receives each message and its timestamp */
     RaftModel(long seed, Mutation mutation, ObjLongConsumer<Message> observer) {
         this.random = new Random(seed);
         this.mutation = mutation;
@@ -49,7 +49,10 @@ final class RaftModel {
         disturb();
     }
 
-    /** Runs until the observer has seen so many messages, or for an hour: after an error the members may have no leader any more. */
+    /**
+     * Runs until the given number of messages has been observed. Stops after a simulated hour, because an injected bug
+     * may leave the cluster without a leader.
+     */
     void run(long messages) {
         long endMillis = nowMillis + 3_600_000;
         while (observed < messages && nowMillis < endMillis) {
@@ -65,7 +68,7 @@ final class RaftModel {
     }
 
     private void disturb() {
-        // Elections are where most can go wrong.
+        // Prefer the leader, because elections expose the most bugs.
         ModelMember member = members.stream()
                 .filter(any -> any.isLeader() && !oneIn(3))
                 .findAny()

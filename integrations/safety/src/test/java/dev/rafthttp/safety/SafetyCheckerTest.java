@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each property with a history that breaks it, and with others that look alike and are allowed. */
+/** Tests each property with a violating history and with similar legal histories. */
 class SafetyCheckerTest {
     private static final long A = 0xa;
     private static final long B = 0xb;
@@ -47,7 +47,7 @@ class SafetyCheckerTest {
         return message(MessageType.MsgVoteResp, from, to, term);
     }
 
-    /** A MsgApp after an entry. */
+    /** Returns a MsgApp whose previous entry has the given index and term. */
     private static Message.Builder append(long from, long to, long term, long index, long logTerm, Entry... entries) {
         return message(MessageType.MsgApp, from, to, term)
                 .setIndex(index)
@@ -91,14 +91,14 @@ class SafetyCheckerTest {
     void shouldFindNothingWhenLeadersAreOfDifferentTerms() {
         saw(heartbeat(A, C, 2, 0));
         saw(heartbeat(B, C, 3, 0));
-        // It does not know yet.
+        // The deposed leader has not learned of the new term yet.
         saw(heartbeat(A, C, 2, 0));
         saw(message(MessageType.MsgTimeoutNow, B, A, 3));
 
         assertThat(violations).isEmpty();
     }
 
-    /** In MicroRaft, followers send parts of snapshots. */
+    /** MicroRaft followers send snapshot chunks. */
     @Test
     void shouldFindNothingWhenAFollowerSendsASnapshot() {
         saw(heartbeat(A, C, 2, 0));
@@ -172,7 +172,7 @@ class SafetyCheckerTest {
                 .contains("different entries are before entry 2 of term 4");
     }
 
-    /** etcd leaves out the data of an entry in one message, and sends empty data in another. */
+    /** etcd encodes empty entry data as either an absent or an empty field. */
     @Test
     void shouldFindNothingWhenEmptyDataIsWrittenInTwoWays() {
         saw(append(A, B, 2, 0, 0, Entry.newBuilder().setIndex(1).setTerm(2).build()));
@@ -201,7 +201,7 @@ class SafetyCheckerTest {
     void shouldFindNothingWhenALaterLeaderReplacesAnEntryThatIsNotCommitted() {
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
         saw(append(B, C, 3, 1, 1, entry(2, 3, "y")).setCommit(2));
-        // Late.
+        // A delayed duplicate.
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
 
         assertThat(violations).isEmpty();
@@ -256,7 +256,7 @@ class SafetyCheckerTest {
                                 SnapshotMetadata.newBuilder().setIndex(index).setTerm(logTerm)));
     }
 
-    /** The leader of term 2 sent the entry, but the leader of term 4 commits something else at its index. */
+    /** The leader of term 2 sent an entry, but the leader of term 4 commits a different one at that index. */
     @Test
     void shouldFindNothingWhenACommitIndexIsOfAnotherLeader() {
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
@@ -361,7 +361,7 @@ class SafetyCheckerTest {
         assertThat(violations).isEmpty();
     }
 
-    /** Whatever it is shown, it neither fails nor takes long. */
+    /** Extreme values must not cause an exception or a long loop. */
     @Test
     void shouldGoOnWhenNumbersMakeNoSense() {
         saw(append(A, B, Long.MAX_VALUE, Long.MAX_VALUE - 1, 5, entry(Long.MAX_VALUE, 5, "x"))

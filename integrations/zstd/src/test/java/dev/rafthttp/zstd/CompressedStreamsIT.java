@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Streams between transports with zstd, over real sockets. */
+/** Tests zstd-compressed streams over real sockets. */
 class CompressedStreamsIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
@@ -135,7 +135,7 @@ class CompressedStreamsIT {
 
         exchange(one, two);
 
-        // Member one is the writer of two of these streams, and the reader of the others.
+        // Member one writes two of these streams and reads the other two.
         assertThat(encodings(one, two)).map(Encoding::checksums).containsOnly(expected);
     }
 
@@ -227,7 +227,9 @@ class CompressedStreamsIT {
         send(other, one);
     }
 
-    /** Small and large entries on both lanes. Protobuf gives large data to the transport as a read-only buffer, if it has one. */
+    /**
+     * Sends small and large entries on both lanes, including a read-only buffer that protobuf passes through uncopied.
+     */
     private void send(Member from, Member to) throws InterruptedException {
         ByteString direct = UnsafeByteOperations.unsafeWrap(
                 ByteBuffer.allocateDirect(200_000).asReadOnlyBuffer());
@@ -287,7 +289,7 @@ class CompressedStreamsIT {
         return messages;
     }
 
-    /** Honest until it gets a large piece. Instead of that it writes a zstd frame of so many zeros. */
+    /** Compresses normally until it sees a large input, which it replaces with a zstd frame of {@code bytes} zeros. */
     private record Hostile(int windowLog, int bytes) implements Compression {
         static final int TRIGGER_BYTES = 20_000;
         private static final int BLOCK_BYTES = 128 << 10;
@@ -311,7 +313,7 @@ class CompressedStreamsIT {
                     input.position(input.limit());
                     output.putInt(0x28B52FFD).put((byte) 0).put((byte) ((windowLog - 10) << 3));
                     for (int left = bytes; left > 0; left -= BLOCK_BYTES) {
-                        // A block of one repeated byte.
+                        // An RLE block.
                         output.putInt(Integer.reverseBytes(Math.min(left, BLOCK_BYTES) << 3 | 1 << 1));
                     }
                 }

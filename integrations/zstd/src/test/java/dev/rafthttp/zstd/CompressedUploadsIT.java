@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Snapshots between transports with zstd, over real sockets. How many parts are compressed depends on the machine. */
+/** Tests zstd-compressed snapshots over real sockets. The number of compressed parts depends on the machine. */
 class CompressedUploadsIT {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int BYTES = 3_000_000;

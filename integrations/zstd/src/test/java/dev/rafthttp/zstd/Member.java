@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** A transport on a port of this machine, and the messages that it has received. */
+/** A loopback transport that records received messages. */
 final class Member implements RaftCallback, AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -37,7 +37,7 @@ final class Member implements RaftCallback, AutoCloseable {
 
     Member(long id, UnaryOperator<JettyRaftTransport.Builder> configured, Consumer<JettyRaftTransport> beforeStart) {
         this.id = new MemberId(id);
-        // A busy machine must not close a stream.
+        // Use long timeouts, so that a loaded machine does not close streams.
         transport = configured
                 .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
                         .listen("127.0.0.1", 0)
@@ -52,7 +52,7 @@ final class Member implements RaftCallback, AutoCloseable {
         return transport.urls().get(0);
     }
 
-    /** Makes the two members peers, and waits for their four streams. */
+    /** Adds the members as each other's peers and waits for all four streams. */
     void connect(Member peer) {
         transport.addPeer(peer.id, List.of(peer.url()));
         peer.transport.addPeer(id, List.of(url()));
@@ -74,7 +74,7 @@ final class Member implements RaftCallback, AutoCloseable {
         return Objects.requireNonNull(status.lanes().get(lane));
     }
 
-    /** A MsgApp takes the msgapp lane, and a MsgProp the message lane. */
+    /** Creates a message with one entry. MsgApp uses the msgapp lane, and MsgProp the message lane. */
     Message message(Member peer, MessageType type, long index, ByteString data) {
         return Message.newBuilder()
                 .setType(type)
@@ -88,7 +88,7 @@ final class Member implements RaftCallback, AutoCloseable {
                 .build();
     }
 
-    /** Sends a message, and checks that it is the next one that the peer receives. So each message is a write of its own. */
+    /** Sends a message and asserts that the peer receives it next. Waiting prevents writes from being batched. */
     void deliver(Member peer, Message message) throws InterruptedException {
         transport.send(message);
         Message arrived = peer.received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One tab of a headless Chromium, driven by Playwright. Both {@code chromium} and {@code node} come from the PATH, so
- * nothing is downloaded. Used by one thread, on which Playwright also calls the listeners.
+ * A headless Chromium tab driven by Playwright. Uses {@code chromium} and {@code node} from the PATH, so nothing is
+ * downloaded. Confined to one thread, on which Playwright also calls the listeners.
  */
 final class Chromium implements AutoCloseable {
-    /** Generous, for a busy machine. */
+    /** Generous, to tolerate a loaded machine. */
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Playwright playwright;
@@ -63,31 +63,31 @@ final class Chromium implements AutoCloseable {
         return page;
     }
 
-    /** Loads a URL in a window of the given width in pixels. */
+    /** Loads a URL with the given viewport width in pixels. */
     void open(URI url, int width, ColorScheme scheme) {
         page.setViewportSize(width, 900);
         page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
         page.navigate(url.toString());
     }
 
-    /** The width of the content in pixels, which exceeds the window's if it scrolls sideways. */
+    /** Returns the content width in pixels, which exceeds the viewport if the page scrolls horizontally. */
     int contentWidth() {
         return (Integer) page.evaluate("document.documentElement.scrollWidth");
     }
 
-    /** Saves target/screenshots/NAME.png, from where the pictures in docs/ are taken. */
+    /** Saves a screenshot as target/screenshots/NAME.png. The images in docs/ are copied from there. */
     void screenshot(String name) {
         page.screenshot(new Page.ScreenshotOptions()
                 .setFullPage(true)
                 .setPath(Path.of("target", "screenshots", name + ".png")));
     }
 
-    /** Every request that the tab has made. */
+    /** Returns all requests that the tab has made. */
     List<URI> requests() {
         return List.copyOf(requests);
     }
 
-    /** Uncaught exceptions and console messages, such as violations of the Content-Security-Policy. */
+    /** Returns uncaught exceptions and console messages, such as Content-Security-Policy violations. */
     List<String> problems() {
         // Playwright delivers pending events only during a call.
         page.title();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A hostile web page sends the API the requests that need no CORS preflight. */
+/** Tests the API against a hostile page that sends requests without a CORS preflight. */
 @Tag("browser")
 class CrossSiteRequestIT {
     private final URI url = FreeUrls.next();
@@ -37,7 +37,7 @@ class CrossSiteRequestIT {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
             reached.add(request.getMethod() + " " + Request.getPathInContext(request));
-            // With 204, a frame would stay as it is, and never tell that it has the response.
+            // With 204, the iframe would not navigate and its load event would never fire.
             response.setStatus(200);
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);
             return true;
@@ -64,7 +64,7 @@ class CrossSiteRequestIT {
         }
     }
 
-    /** Tells when the browser has a response to each of the three, whatever it is. */
+    /** Returns a page that sends three requests and sets its title once all have completed. */
     private String page() {
         return """
             <iframe name="frame"></iframe>
@@ -86,7 +86,7 @@ class CrossSiteRequestIT {
     }
 
     private void browse() {
-        // Another site than the API's, although it is the same machine.
+        // Browsers treat localhost and 127.0.0.1 as different sites.
         String page = "http://localhost:" + pages.getAddress().getPort() + "/page";
         try (Chromium browser = new Chromium()) {
             browser.page().navigate(page);
@@ -107,7 +107,7 @@ class CrossSiteRequestIT {
         }
     }
 
-    /** So that the test above knows that such a page would do harm. */
+    /** Control for the previous test: without the guard, the requests reach the API. */
     @Test
     void shouldSeeAllThreeRequestsWhereNothingGuardsTheApi() throws Exception {
         try (ApiServer server = new ApiServer(url, api, Duration.ofSeconds(1))) {

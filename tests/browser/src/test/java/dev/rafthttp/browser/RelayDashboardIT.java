@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The dashboard of a relay between three or four members, in a real browser. Screenshots are saved in target/screenshots. */
+/** Tests the relay dashboard in a real browser. Screenshots are saved in target/screenshots. */
 @Tag("browser")
 class RelayDashboardIT {
 
@@ -137,7 +137,7 @@ class RelayDashboardIT {
 
         members.get(Relays.C).close();
 
-        // A leader sends heartbeats all the time, and its streams break first.
+        // Send heartbeats as a leader would, so that its streams fail first.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             members.get(Relays.A).send(heartbeatToC());
             assertThat(visible("#headline").innerText()).contains("member-c is unreachable");
@@ -160,7 +160,7 @@ class RelayDashboardIT {
                         .build());
     }
 
-    /** Members repeat their messages, as Raft does, until a part of the dashboard shows something. */
+    /** Resends messages, as Raft does, until the selected element matches the pattern. */
     private void repeatUntil(String selector, String regex, Runnable messages) {
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             messages.run();
@@ -234,7 +234,7 @@ class RelayDashboardIT {
         }
         visible("#links [href='#a-c']").click();
         assertThat(visible("#link-facts")).containsText("dropped: ");
-        // One reading, so that all counts are of the same status.
+        // Read all elements in one call, so that the counts come from the same status.
         List<String> parts =
                 page.locator("#numbers, #links, #link-facts, #lanes").allInnerTexts();
         assertThat(sumOfDropped(parts.get(1))).isEqualTo(sumOfDropped(parts.get(0)));

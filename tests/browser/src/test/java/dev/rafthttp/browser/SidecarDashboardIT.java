@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The dashboard of a sidecar in a real browser. Screenshots are saved in target/screenshots. */
+/** Tests the sidecar dashboard in a real browser. Screenshots are saved in target/screenshots. */
 @Tag("browser")
 class SidecarDashboardIT extends SidecarFixture {
     private static final String HEADLINE = "#headline";
@@ -62,7 +62,7 @@ class SidecarDashboardIT extends SidecarFixture {
         browser.open(nodeA.resolve("/"), width, scheme);
     }
 
-    /** A node that reads, so that the sidecar is healthy. */
+    /** Attaches a reading node, so that the sidecar reports no problems. */
     private void attachNodeOfA() throws Exception {
         lines(nodeA.resolve("/v1/messages"));
     }
@@ -115,7 +115,7 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(laneCell("In doubt")).hasText(lane.get("inDoubt").getAsString());
         assertThat(laneCell("Waiting")).hasText(lane.get("queuedMessages").getAsString());
         assertThat(laneCell("Confirmed")).hasText("1,234");
-        // The page charts only what passes between two of its own samples.
+        // The charts show only traffic between two samples, so keep sending.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             post(frames(1, 1));
             assertThat(visible("#charts figure").innerText()).contains("MsgAppResp");
@@ -147,7 +147,7 @@ class SidecarDashboardIT extends SidecarFixture {
         assertThat(visible("#events")).not().containsText("has been unreachable");
     }
 
-    /** A message of a group, from a node to its one peer. */
+    /** Returns a JSON line with a group message for the given member. */
     private static String inGroup(int group, int member, String type, int index) {
         return "{\"group\":\"%d\",\"member\":\"%d\",\"type\":\"%s\",\"from\":\"1\",\"to\":\"2\",\"term\":\"3\",\"index\":\"%d\",\"commit\":\"%d\"}\n"
                 .formatted(group, member, type, index, index);
@@ -265,7 +265,7 @@ class SidecarDashboardIT extends SidecarFixture {
                 assertThat(visible(HEADLINE)).containsText("The peer is connected");
                 named(AriaRole.LINK, "bert").click();
                 named(AriaRole.BUTTON, "Watch").click();
-                // The tap shows what passes once its request has arrived.
+                // The tap shows only messages sent after it connects, so keep sending.
                 await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
                     post(frames(1, 20));
                     assertThat(page.locator("#tap ol:visible").allInnerTexts().toString())
@@ -293,7 +293,7 @@ class SidecarDashboardIT extends SidecarFixture {
 
         assertThat(visible(HEADLINE)).containsText("bert is unreachable");
         assertThat(page.evaluate("localStorage.length + document.cookie")).isEqualTo("0");
-        // Only the wrong token: the dashboard knows that it needs one before it asks.
+        // Only the wrong token is rejected, because the dashboard prompts before its first request.
         assertThat(http.send(
                                 HttpRequest.newBuilder(nodeA.resolve("/metrics"))
                                         .header("Authorization", "Bearer s3cret")

@@ -1,13 +1,13 @@
-// The API of the process that served this dashboard: its documents and its streaming responses.
+// A client for the HTTP API of the process that serves the dashboard.
 
 const TOKEN = "rafthttp-token";
 const TIMEOUT_MILLIS = 10_000;
 const needsToken = document.querySelector('meta[name="token"]').content === "needed";
 
-/** The API wants a token, and has none or a wrong one. */
+/** Thrown when the API token is missing or invalid. */
 export class NoToken extends Error {}
 
-/** Keeps a token until the tab is closed. */
+/** Stores the token for the lifetime of the tab. */
 export function useToken(token) {
   sessionStorage.setItem(TOKEN, token);
 }
@@ -32,17 +32,17 @@ async function ask(path, headers, signal) {
   return response;
 }
 
-/** A JSON document of the API. */
+/** Fetches a JSON document. */
 export async function document_(path) {
   return (await ask(path, {}, AbortSignal.timeout(TIMEOUT_MILLIS))).json();
 }
 
-/** The metrics, in Prometheus's text format. */
+/** Fetches the metrics in the Prometheus text format. */
 export async function metrics() {
   return (await ask("/metrics", {}, AbortSignal.timeout(TIMEOUT_MILLIS))).text();
 }
 
-/** Gives each line of a streaming response to a function, until the response ends or the signal aborts it. */
+/** Passes batches of lines from a streaming response to a callback, until the response ends or is aborted. */
 export async function lines(path, headers, signal, opened, take) {
   const response = await ask(path, headers, signal);
   opened();
@@ -60,10 +60,10 @@ export async function lines(path, headers, signal, opened, take) {
 }
 
 /**
- * Reads server-sent events. The browser's own EventSource cannot send a token.
+ * Reads server-sent events. Uses fetch() because EventSource cannot send an Authorization header.
  *
- * @param after the ID of the last event that is known
- * @param take gets the name, the data and the ID of each event
+ * @param after the ID of the last received event
+ * @param take called with the name, data and ID of each event
  */
 export async function events(after, signal, opened, take) {
   let event = {};

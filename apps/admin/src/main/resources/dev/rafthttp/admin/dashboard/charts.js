@@ -1,11 +1,11 @@
-// Charts over the last minutes, by uPlot, each with its latest numbers as text.
+// Time series charts, rendered with uPlot. The legend shows the latest values.
 
 import { children, element, shape, write } from "./dom.js";
 import { rate } from "./words.js";
 
 const HEIGHT = 132;
 
-/** Requests are drawn through, and their responses dashed. */
+/** Requests use solid lines; responses use dashed lines of the same color. */
 const COLOURS = {
   MsgApp: "blue",
   MsgHeartbeat: "violet",
@@ -17,7 +17,7 @@ const COLOURS = {
 };
 const DASH = [5, 3];
 
-/** For lines that are no types of messages. */
+/** Colors for series other than message types. */
 export const PALETTE = ["blue", "orange", "violet", "teal", "green", "red", "grey"];
 
 function styleOf({ name, colour: own }) {
@@ -34,7 +34,7 @@ function swatch(style) {
   return shape("svg", { width: 18, height: 10, "aria-hidden": "true" }, line);
 }
 
-/** One chart. It is made anew when its lines, its width or the colours of the dashboard change. */
+/** A line chart. The plot is recreated when its series, its width or the color scheme changes. */
 export class Chart {
   #plot;
   #made = "";
@@ -52,11 +52,11 @@ export class Chart {
   }
 
   /**
-   * Shows values.
+   * Updates the chart.
    *
-   * @param times when the samples were made, in seconds
-   * @param lines each with a name, its values, and a colour unless the name is a type of message
-   * @param range the seconds that the chart shows
+   * @param times the sample times, in seconds
+   * @param lines the series, each with a name, values, and a color unless the name is a message type
+   * @param range the time range to display, in seconds
    */
   show(title, times, lines, range) {
     write(this.#title.firstChild, title);
@@ -81,7 +81,7 @@ export class Chart {
     );
   }
 
-  /** The range up to now, or less if the page was opened later. */
+  /** Returns the x-axis range, which is shorter if the page was opened recently. */
   #period(range) {
     const now = Date.now() / 1000;
     const first = Math.min(this.#data[0][0] ?? now, now - 60);

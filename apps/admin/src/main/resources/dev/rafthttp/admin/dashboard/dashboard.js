@@ -1,4 +1,4 @@
-// The dashboard at "/": it shows the status, and asks for it again after each event and every second.
+// The dashboard's entry point. Polls the status every second and after each event.
 
 import { NoToken, document_, events, metrics, useToken } from "./api.js";
 import { Chart, PALETTE } from "./charts.js";
@@ -15,10 +15,10 @@ import { bytes, count, duration, hasEnded, plural, progress, rate, reasons, save
 const STATUS_MILLIS = 1000;
 const SAMPLE_MILLIS = 5000;
 
-/** The ID of another run, which asks for all events that are kept. */
+/** An event ID from a nonexistent run, which makes the server replay all retained events. */
 const ALL_EVENTS = "0000000000000000-0-0";
 
-/** A member that returns may need a snapshot of each of a thousand groups. */
+/** A recovering member may need snapshots for thousands of groups. */
 const MAX_SNAPSHOT_ROWS = 12;
 
 const history = new History();
@@ -30,9 +30,9 @@ let lastResponse;
 let first;
 let lastNews;
 
-// What the dashboard shows.
+// Rendering.
 
-/** The headline while there is no problem. */
+/** Returns the state and headline for a cluster without problems. */
 function healthy({ members, self, raft, nameOf }) {
   const others = members.length - (self ? 1 : 0);
   if (others === 0) {
@@ -50,7 +50,7 @@ function showVerdict() {
   const [state, words] = worst ? [worst.severity === "critical" ? "bad" : "warn", worst.message] : healthy(cluster);
   mark($("verdict"), "data-state", state);
   write($("headline"), words);
-  // A screen reader is told of news, and not of each second that passes.
+  // Announce the headline to screen readers only if more than its durations and counts changed.
   const news = words.replace(/[\d.,]+ (m?s|min|h|entr\w+)\b/g, "");
   mark($("headline"), "aria-live", news === lastNews ? "off" : "polite");
   lastNews = news;
@@ -97,7 +97,7 @@ function laneColumns(link) {
     { title: "Lane", show: text(([name]) => name) },
     { title: "State", show: stated(laneState) },
     number("Sent", (lane) => count(lane.sent)),
-    // etcd's streams confirm nothing. Its posts get responses, but a relay does not count that.
+    // etcd's streams have no acknowledgments. Its POSTs have responses, but a relay does not count them.
     number("Confirmed", (lane, name) => (lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–")),
     number("Waiting", (lane) => count(lane.queuedMessages)),
     number("Round trip", roundTrip),
@@ -107,7 +107,9 @@ function laneColumns(link) {
   ];
 }
 
-/** The link that the user chose or, before that, the first one that is unhealthy, or else the busiest one. A phone waits for the choice. */
+/**
+ * Returns the selected link. Defaults to the first unhealthy link or else the busiest one, except on narrow screens.
+ */
 function selected() {
   const find = (key) => cluster.links.find((each) => each.key === key);
   if (narrow.matches) {
@@ -123,7 +125,7 @@ function selected() {
   return link;
 }
 
-// The newest numbers are above them. Those of the last sample would differ.
+// The legends omit values, which would conflict with the fresher ones in the summary above.
 const raftCharts = { commits: new Chart("Committed", "entries/s", false), lag: new Chart("Lag", "entries", false) };
 $("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
 
@@ -180,7 +182,7 @@ function showLink() {
   }
 }
 
-/** The snapshots under way, from the status, the queued ones last; and then those of which only events tell. */
+/** Returns the snapshot rows: active transfers, then queued ones, then those known only from events. */
 function snapshotRows() {
   const underWay = cluster.links.flatMap((link) =>
     link.snapshots.map((each, i) => {
@@ -239,9 +241,9 @@ function live(state, word) {
   write($("live-word"), word);
 }
 
-// How it stays current.
+// Polling and event handling.
 
-/** Ends when the dashboard is hidden, or has to begin anew. */
+/** The AbortController of the current session, aborted when the page is hidden or the connection fails. */
 let watching;
 
 async function refresh() {
@@ -273,7 +275,7 @@ function take(kind, data, id) {
   addEvent(kind, data, id);
 }
 
-/** Runs a task again and again, and at once when it is asked to. */
+/** Runs a task periodically, or immediately on request. */
 class Repeated {
   #wake = () => {};
   #isWanted = false;
@@ -319,7 +321,7 @@ async function watch() {
         await refresh();
         show();
       }),
-      // A rate needs two samples, so the first ones come faster.
+      // A rate requires two samples, so collect the first few more quickly.
       new Repeated().run(end.signal, () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS), async () => {
         history.add(await metrics());
       }),

@@ -1,16 +1,16 @@
-// Small steps on the dashboard. Text is only written where it has changed, so that a screen reader is not told twice.
+// DOM helpers. They write only changed values, so that screen readers do not repeat announcements.
 
 export const $ = (id) => document.getElementById(id);
 
-/** The window of a phone, as in dashboard.css. */
+/** Matches the mobile breakpoint in dashboard.css. */
 export const narrow = matchMedia("(max-width: 720px)");
 
-/** Makes an element with attributes and children. */
+/** Creates an HTML element with attributes and children. */
 export function element(name, attributes = {}, ...children) {
   return filled(document.createElement(name), attributes, children);
 }
 
-/** The same, within a picture. */
+/** Creates an SVG element with attributes and children. */
 export function shape(name, attributes = {}, ...children) {
   return filled(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
 }
@@ -35,10 +35,7 @@ export function mark(node, name, value) {
   }
 }
 
-/**
- * Gives a parent one child for each item, in their order. A child stays as long as its item does, and so do the focus
- * and the selection in it.
- */
+/** Reconciles a parent's children with a keyed list of items. Reuses existing nodes to preserve focus and selection. */
 export function children(parent, items, keyOf, make, update) {
   const old = new Map([...parent.children].map((child) => [child.dataset.key, child]));
   items.forEach((item, i) => {

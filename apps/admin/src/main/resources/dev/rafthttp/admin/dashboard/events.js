@@ -1,19 +1,19 @@
-// What has happened. An outage is one line, however many events its links cause; so is whatever else repeats.
+// The event timeline. Each outage or repeated event is collapsed into a single line.
 
 import { children, element, mark, write } from "./dom.js";
 import { count, list, sentence, span, time } from "./words.js";
 
 const MOST_EVENTS = 200;
 
-/** The outages of the status tell all that these do. */
+/** Events that are redundant with the outages in the status. */
 const OF_OUTAGES = new Set(["peer-active", "peer-inactive", "unreachable", "lane-attached"]);
 
-/** The streams of a member that comes or goes do so within this time. */
+/** Time for a member's streams to open or close after it starts or stops. */
 const MARGIN_MILLIS = 6000;
 
 const delay = (e) => ["delay", e.peer, e.from, e.to];
 
-/** For events that repeat: what they are about. Only the newest event of a subject is shown. */
+/** Deduplication keys for repeating events. Only the latest event per key is shown. */
 const SUBJECTS = {
   "peer-slow": delay,
   "peer-recovered": delay,
@@ -23,7 +23,7 @@ const SUBJECTS = {
   "duplicate-member": (e) => ["duplicate", e.from],
 };
 
-/** The newest first. */
+/** Ordered newest first. */
 const told = [];
 
 export function forgetEvents() {
@@ -31,7 +31,7 @@ export function forgetEvents() {
 }
 
 export function addEvent(kind, data, id) {
-  // A relay refuses a stream in this way whenever it cannot reach the member that is asked.
+  // Skip "peer unreachable" rejections, which a relay emits for every stream request during an outage.
   if (!OF_OUTAGES.has(kind) && !(kind === "request-refused" && data.reason === "peer unreachable")) {
     told.unshift({ key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(), kind, data, at: new Date(data.time ?? Date.now()) });
     told.length = Math.min(told.length, MOST_EVENTS);
@@ -47,7 +47,7 @@ function isPartOf({ kind, data, at }, { member, started, ended }) {
 function outageLine({ member, from, started, ended, interruptions, reason }, name) {
   const lasted = span(((ended ? Date.parse(ended) : Date.now()) - Date.parse(started)) / 1000);
   const others = `from ${list(from.map(name).sort())} for ${lasted}${interruptions > 1 ? `, lost ${count(interruptions)} times` : ""}`;
-  // The line names the member already.
+  // Strip the peer ID, because the line already names the member.
   const why = reason ? `: ${reason.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)")}` : "";
   return {
     key: `outage ${member} ${started}`,
@@ -58,7 +58,7 @@ function outageLine({ member, from, started, ended, interruptions, reason }, nam
   };
 }
 
-/** A link that is cut is an outage of each end, as the other sees it. One line is enough. */
+/** Detects the duplicate of a cut link, which both ends report as an outage. */
 function isMirror(outage, all) {
   const isSingle = (each, from) => each.from.length === 1 && each.from[0] === from;
   const isAtOnce = (other) => Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;

@@ -1,15 +1,15 @@
-// All links: a list while they are few, and otherwise a matrix.
+// The links table, rendered as a list for small clusters and as a matrix otherwise.
 
 import { element, mark, narrow, shape, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";
 import { ago, count, duration, rate } from "./words.js";
 
-/** The list of four members would have twelve rows. On a phone, six are too many. */
+/** Four members would need twelve list rows. On narrow screens, even six rows are too many. */
 function isMatrix({ self, members }) {
   return !self && members.length > (narrow.matches ? 2 : 3);
 }
 
-/** The last minutes in the width of a word. */
+/** Returns the SVG polyline points for a sparkline. */
 function sparkline(values) {
   const most = Math.max(1, ...values.map((each) => each ?? 0));
   const step = 88 / Math.max(1, values.length - 1);
@@ -53,7 +53,7 @@ function listColumns({ self, links, nameOf }, history) {
   ];
 }
 
-/** A row for each sender and a column for each receiver. A cell is empty if its link does not pass here. */
+/** Returns one column per receiver; the rows are senders. Cells are empty for links that bypass this process. */
 function matrixColumns({ members, links }, history) {
   const cellTo = (to) => (cell, from) => {
     const link = links.find((each) => each.from === from.id && each.to === to.id);
@@ -76,7 +76,7 @@ function matrixColumns({ members, links }, history) {
   return [{ title: "From → to", show: text((from) => from.name) }, ...members.map((to) => ({ title: to.name, show: cellTo(to) }))];
 }
 
-/** @param chosen the link that is shown in detail */
+/** @param chosen the link to highlight as selected */
 export function showLinks(table, cluster, history, chosen) {
   table.className = isMatrix(cluster) ? "matrix" : "cards";
   if (isMatrix(cluster)) {

@@ -1,4 +1,4 @@
-// What GET /v1/status and GET /metrics report, in one form for a sidecar and for a relay.
+// Normalizes the sidecar and relay responses of GET /v1/status and GET /metrics into a common model.
 
 import { withoutExceptions } from "./words.js";
 
@@ -15,14 +15,14 @@ function addTo(counts, more) {
   return counts;
 }
 
-/** The bytes before and after compression, of several lanes or links together. */
+/** Sums the byte counts before and after compression over several lanes or links. */
 export function bytesOf(all) {
   return { bytesBefore: sum(all.map((each) => each.bytesBefore)), bytesAfter: sum(all.map((each) => each.bytesAfter)) };
 }
 
 /**
- * The lanes of a relay's transport, with the posts that pass beside it on the pipeline. So they add up to what the relay counts in
- * this direction.
+ * Returns a relay transport's lanes with forwarded POSTs attributed to the pipeline, so that the lanes add up to the
+ * relay's totals for this direction.
  */
 function withPosts(lanes, traffic) {
   const types = Object.values(traffic.types);
@@ -31,7 +31,7 @@ function withPosts(lanes, traffic) {
     inDoubt: traffic.inDoubt,
     dropped: types.reduce((all, type) => addTo(all, type.dropped), {}),
   };
-  // The counts are read one after the other, and a lane also counts what it drops of the opposite direction.
+  // Clamp to the totals: the counters are not read atomically, and a lane also counts drops in the opposite direction.
   const take = (counts, key, most) => {
     const taken = Math.min(most, counts[key] ?? 0);
     counts[key] = (counts[key] ?? 0) - taken;
@@ -46,11 +46,11 @@ function withPosts(lanes, traffic) {
 }
 
 /**
- * The way from one member to another, as one transport sees it.
+ * Builds the model of a directed link from one transport's status.
  *
- * @param from the member for which the transport sends
- * @param peer what the status tells of the receiver
- * @param traffic what a relay counted in this direction, posts included
+ * @param from the sending member
+ * @param peer the receiver's peer status
+ * @param traffic the relay's counters for this direction, including POSTs
  */
 function link(from, peer, traffic) {
   const byName = traffic ? withPosts(peer.lanes, traffic) : peer.lanes;
@@ -77,7 +77,7 @@ function link(from, peer, traffic) {
     droppedSum: sum(Object.values(dropped)),
     ...bytesOf(lanes.map((lane) => lane.encoding)),
     mismatches: sum(lanes.map((lane) => lane.encoding.checksumMismatches)),
-    // On streams of etcd's dialect, nothing but probes can be measured.
+    // In etcd's dialect, only probes measure the round-trip time.
     roundTripNanos: slowest?.roundTripP50Nanos ?? peer.link?.delayNanos ?? null,
   };
 }
@@ -108,13 +108,13 @@ function ofRelay(status) {
   };
 }
 
-/** The cluster of a status document: its members and links, each with a state in one word. */
+/** Builds the cluster model from a status document, with a summary state for each member and link. */
 export function clusterOf(status) {
   const cluster = status.proxies ? ofRelay(status) : ofSidecar(status);
   cluster.raft = status.raft;
   cluster.problems = status.problems;
   cluster.nameOf = (id) => cluster.names.get(id) || id;
-  // Shorter IDs cannot be told from words and numbers.
+  // Replace only IDs of eight or more digits; shorter ones could be words or numbers.
   cluster.plain = (text) => withoutExceptions(text).replace(/\b[0-9a-f]{8,16}\b/g, cluster.nameOf);
   const byName = (a, b) => cluster.nameOf(a).localeCompare(cluster.nameOf(b), "en", { numeric: true });
   const members = [...cluster.names.keys()].sort((a, b) => (b === cluster.self) - (a === cluster.self) || byName(a, b));
@@ -144,7 +144,7 @@ function stateOf(link_, lost) {
   return link_.isSlow ? ["warn", "slow"] : ["good", "connected"];
 }
 
-/** The metrics in which a sidecar and a relay tell the same thing, and the labels that name the members. */
+/** Maps metric names to a series kind and the labels that identify the members. */
 const METRICS = {
   rafthttp_sent_messages_total: ["sent", "local", "peer"],
   rafthttp_relay_sent_messages_total: ["sent", "from", "to"],
@@ -156,14 +156,14 @@ const METRICS = {
   rafthttp_raft_follower_lag_entries: ["lag", "member"],
 };
 
-/** The period that the charts show. */
+/** The time range of the charts. */
 export const WINDOW_SECONDS = 900;
 
-/** The samples of the last minutes, by link. Only this page keeps them. */
+/** Recent metric samples by link, stored only in this page. */
 export class History {
-  /** When each sample was made, in seconds, as uPlot wants it. */
+  /** The sample times in seconds, as uPlot requires. */
   times = [];
-  /** By link and kind, the values by message type, or by "" where there is none. */
+  /** Sample values by kind and link, then by message type ("" if the metric has none). */
   #values = new Map();
 
   clear() {
@@ -171,7 +171,7 @@ export class History {
     this.#values.clear();
   }
 
-  /** Adds a sample: the response to GET /metrics. The labels of the metrics above need no escapes. */
+  /** Adds a sample from a GET /metrics response. The relevant label values never contain escapes. */
   add(metrics) {
     const at = this.times.push(Date.now() / 1000) - 1;
     for (const [, metric, pairs = "", value] of metrics.matchAll(/^(rafthttp_\w+)(?:\{(.*)\})? (\S+)$/gm)) {
@@ -210,13 +210,13 @@ export class History {
     }
   }
 
-  /** The values of a kind, in the order of the samples; null where there is none. */
+  /** Returns one value per sample, with null for missing values. */
   values(kind, link_, type = "") {
     const row = this.#values.get(`${kind} ${link_.key}`)?.get(type) ?? [];
     return this.times.map((_, i) => row[i] ?? null);
   }
 
-  /** How many more there were per second, since the sample before. A count that fell has begun anew. */
+  /** Converts counter values to per-second rates. A decrease is treated as a counter reset. */
   #increases(values) {
     return values.map((value, i) => {
       if (i === 0 || value === null) {
@@ -227,7 +227,7 @@ export class History {
     });
   }
 
-  /** The messages per second of each type of which there was any. */
+  /** Returns the message rates for each type with traffic. */
   ratesByType(kind, link_) {
     const types = [...(this.#values.get(`${kind} ${link_.key}`)?.keys() ?? [])];
     return types
@@ -235,26 +235,26 @@ export class History {
       .filter(({ rates }) => rates.some((rate) => rate > 0));
   }
 
-  /** The messages per second of all types together. */
+  /** Returns the message rates summed over all types. */
   rates(kind, link_) {
     const all = this.ratesByType(kind, link_);
     return this.times.map((_, i) => (i === 0 ? null : sum(all.map((each) => each.rates[i] ?? 0))));
   }
 
-  /** The mean round trip between two samples, in milliseconds; null if none was measured. */
+  /** Returns the mean round-trip time per sample interval in milliseconds, or null if none was measured. */
   roundTrips(link_) {
     const trips = this.#increases(this.values("trips", link_));
     const seconds = this.#increases(this.values("tripSeconds", link_));
     return trips.map((count, i) => (count > 0 ? (seconds[i] / count) * 1000 : null));
   }
 
-  /** The entries that were committed per second. An index that appears or falls is no increase. */
+  /** Returns the committed entries per second, or null where the commit index first appears or decreases. */
   commitRates() {
     const indexes = this.values("commit", { key: "" });
     return this.#increases(indexes).map((each, i) => (indexes[i - 1] === null || indexes[i] < indexes[i - 1] ? null : each));
   }
 
-  /** How many entries a member was behind. */
+  /** Returns a member's lag in entries for each sample. */
   lags(member) {
     return this.values("lag", { key: member });
   }

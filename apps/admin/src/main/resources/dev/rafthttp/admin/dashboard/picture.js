@@ -1,14 +1,14 @@
-// The cluster as a picture: its members, and an arrow for each direction, whose width shows how many messages it carries.
+// The cluster diagram. Each link is an arrow whose width reflects its message rate.
 
 import { shape } from "./dom.js";
 import { rate } from "./words.js";
 
 const WIDTH = 360;
 
-/** So many members leave space for numbers beside the arrows. */
+/** Larger clusters leave no room for rate labels. */
 const MOST_WITH_NUMBERS = 3;
 
-/** From the middle of a member to its arrows. */
+/** Distance from a member's center to its arrows. */
 const CLEARANCE = 24;
 
 function places(members, self) {
@@ -26,12 +26,12 @@ function places(members, self) {
   if (self) {
     return { height: 330, all: [{ x: WIDTH / 2, y: 164 }, ...around(members.length - 1, 122, 164, -Math.PI / 2)] };
   }
-  // Turned so that no member is level with the middle, where its name would cross the arrows.
+  // Rotate so that no member is level with the center, where its label would overlap the arrows.
   const turn = members.length % 4 === 0 ? Math.PI / members.length : 0;
   return { height: 330, all: around(members.length, members.length === 4 ? 156 : 122, 164, -Math.PI / 2 - turn) };
 }
 
-/** Each direction that is known, with its messages per second. A sidecar's link stands for both. */
+/** Returns each known direction with its message rate. A sidecar's link yields both directions. */
 function directions(cluster, history) {
   const newest = (kind, link) => history.rates(kind, link).at(-1) ?? null;
   return cluster.links.flatMap((link) => [
@@ -40,7 +40,7 @@ function directions(cluster, history) {
   ]);
 }
 
-/** An arrow on the right side of the way between two members, so that the opposite one has the other side. */
+/** Draws an arrow offset to the right, leaving the other side for the opposite direction. */
 function arrow(direction, from, to, hasNumber) {
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   const along = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
@@ -77,7 +77,7 @@ function node(member, { x, y }, isAbove, cluster) {
   );
 }
 
-/** Draws the cluster anew. */
+/** Redraws the diagram. */
 export function draw(svg, cluster, history) {
   const { members, links, raft, nameOf } = cluster;
   const { height, all } = places(members, cluster.self);

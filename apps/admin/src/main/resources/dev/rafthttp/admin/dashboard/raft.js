@@ -1,4 +1,4 @@
-// Raft, as the messages show it: leader, quorum, followers, elections and groups.
+// Renders the inferred Raft state: leader, quorum, followers, elections and groups.
 
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { showTable, stated, text } from "./table.js";

@@ -1,11 +1,11 @@
-// Tables whose rows stay while their contents change.
+// Tables that update their rows in place.
 
 import { children, element, mark, write } from "./dom.js";
 
-/** A cell with a text. */
+/** Returns a renderer for a text cell. */
 export const text = (of) => (cell, item) => write(cell, of(item));
 
-/** A cell with a state: its mark, a word, and a remark. */
+/** Returns a renderer for a state cell with an indicator, a label and a remark. */
 export const stated = (of) => (cell, item) => {
   const [state, word, remark = ""] = of(item);
   mark(cell, "data-state", state);
@@ -17,9 +17,9 @@ export const stated = (of) => (cell, item) => {
 };
 
 /**
- * Shows items as the rows of a table.
+ * Renders items as table rows.
  *
- * @param columns each with a title and a function that shows an item in a cell; the first one names the row
+ * @param columns the columns, each with a title and a cell renderer; the first is the row header
  */
 export function showTable(table, columns, rows, keyOf) {
   const shown = columns.filter((each) => !each.isLeftOut);

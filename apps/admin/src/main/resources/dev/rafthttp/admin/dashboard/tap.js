@@ -1,10 +1,10 @@
-// The messages that pass, while somebody wants to see them.
+// The live message view, which reads the tap on demand.
 
 import { lines } from "./api.js";
 import { children, element, mark, write } from "./dom.js";
 import { count } from "./words.js";
 
-/** More than that on the dashboard are of no use to anybody. */
+/** Older lines are discarded. */
 const MOST_LINES = 200;
 
 const TYPES = [
@@ -12,13 +12,13 @@ const TYPES = [
   "MsgPreVoteResp", "MsgSnap", "MsgReadIndex", "MsgReadIndexResp", "MsgTransferLeader", "MsgTimeoutNow",
 ];
 
-/** The columns of a line: time, from, to, type, and all others. */
+/** Captures the time, sender, receiver, type and remaining columns of a line. */
 const LINE = /^(\S+) +(\S+) → (\S+) +(\S+) +(.*)$/;
 
 /**
- * Makes the section work.
+ * Initializes the tap section.
  *
- * @param name tells what people call a member
+ * @param name maps a member ID to its display name
  */
 export function tap(name) {
   const section = document.getElementById("tap");

@@ -1,35 +1,35 @@
-// Numbers, times and events in words.
+// Formatting of numbers, times and events.
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const short = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 
-/** A count, in full. */
+/** Formats an integer with thousands separators. */
 export function count(value) {
   return whole.format(value);
 }
 
-/** One of two texts; the second has # for the number. */
+/** Selects the singular or plural text, replacing # in the plural with the number. */
 export function plural(number, one, many) {
   return number === 1 ? one : many.replace("#", count(number));
 }
 
-/** A rate: small ones with a fraction. */
+/** Formats a rate, with a fraction if it is below 10. */
 export function rate(value) {
   return value === null || value === undefined ? "–" : value < 10 ? short.format(value) : whole.format(value);
 }
 
-/** A duration of nanoseconds. */
+/** Formats a duration given in nanoseconds. */
 export function duration(nanos) {
   const millis = nanos / 1e6;
   return millis < 1000 ? `${millis < 10 ? short.format(millis) : whole.format(millis)} ms` : `${short.format(millis / 1000)} s`;
 }
 
-/** How long ago something was. */
+/** Formats the time elapsed since a date. */
 export function ago(date) {
   return roughly(Math.max(0, Math.round((Date.now() - date.getTime()) / 1000)));
 }
 
-/** A duration of seconds. */
+/** Formats a duration given in seconds. */
 export function span(seconds) {
   if (seconds <= 0) {
     return "0 s";
@@ -37,7 +37,7 @@ export function span(seconds) {
   return seconds < 10 ? duration(seconds * 1e9) : roughly(Math.round(seconds));
 }
 
-/** A failure without the names of Java's exceptions. One that has no message becomes the words of its name. */
+/** Strips Java exception names from an error. An exception without a message is spelled out as words. */
 export function withoutExceptions(text) {
   const words = (name) => name.replace(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, " ").toLowerCase();
   return text.replace(/\b(?:[a-z]\w*\.)*(?:\w+\$)?([A-Z]\w*?)?(?:Exception|(?<=\w)Error)\b(: )?/g, (_, name = "Failure", message) =>
@@ -60,7 +60,7 @@ export function bytes(value) {
   return `${power === 0 ? value : short.format(value / 1024 ** power)} ${units[power]}`;
 }
 
-/** What compression did. Tiny and random messages grow by the headers of their blocks. */
+/** Formats the compression savings. Block headers can make tiny or random messages larger. */
 export function saved({ bytesBefore, bytesAfter }) {
   const percent = Math.trunc(100 - (100 * bytesAfter) / bytesBefore);
   return percent < 0 ? `added ${-percent} %` : `saved ${percent} %`;
@@ -70,12 +70,12 @@ export function time(date) {
   return date.toLocaleTimeString("en-GB");
 }
 
-/** Several things as people list them. */
+/** Joins items as an English list. */
 export function list(all) {
   return new Intl.ListFormat("en", { type: "conjunction" }).format(all);
 }
 
-/** Counts by reason, the largest first. */
+/** Formats counts by reason, largest first. */
 export function reasons(counts) {
   return Object.entries(counts)
     .filter(([, each]) => each > 0)
@@ -88,7 +88,7 @@ export function hasEnded(snapshot) {
   return snapshot.state === "finished" || snapshot.state === "failed";
 }
 
-/** How far a snapshot is, and when it ends. */
+/** Formats a snapshot's progress and remaining time. */
 export function progress(snapshot) {
   const { state, totalBytes, remainingSeconds, error } = snapshot;
   const parts = [bytes(snapshot.bytes) + (totalBytes && !hasEnded(snapshot) ? ` of ${bytes(totalBytes)}` : "")];
@@ -103,7 +103,7 @@ export function progress(snapshot) {
   return parts.join(", ");
 }
 
-/** A sidecar names the peer, and a relay names both ends. */
+/** Sidecar events identify the peer; relay events identify both ends. */
 function way(e, name) {
   return e.peer ? `The way to ${name(e.peer)}` : `The way from ${name(e.from)} to ${name(e.to)}`;
 }
@@ -143,7 +143,7 @@ const SENTENCES = {
   "duplicate-member": (e, name) => ["bad", `Two processes are ${name(e.from)}: ${e.reason}`],
 };
 
-/** An event as a state and a sentence. */
+/** Returns the display state and description of an event. */
 export function sentence(kind, data, name) {
   return SENTENCES[kind]?.(data, name) ?? ["", `${kind} ${JSON.stringify(data)}`];
 }

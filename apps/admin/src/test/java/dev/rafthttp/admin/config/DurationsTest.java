@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DurationsTest {
-    /** Cases of Go's {@code TestParseDuration}, among others. */
+    /** Includes cases from Go's {@code TestParseDuration}. */
     @ParameterizedTest
     @CsvSource({
         "0, PT0S",

@@ -8,7 +8,7 @@ import java.net.ServerSocket;
 import org.junit.jupiter.api.Test;
 
 class LoopbackUrlsTest {
-    /** Otherwise a test of another process could take the port before the member listens there. */
+    /** Without the reservation, a test in another process could bind the port before the member does. */
     @Test
     void shouldLeaveAPortToTheServerForWhichItWasFound() throws IOException {
         int port = LoopbackUrls.free(1).get(0).getPort();

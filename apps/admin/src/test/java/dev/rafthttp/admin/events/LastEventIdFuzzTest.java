@@ -9,13 +9,13 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any {@code Last-Event-ID} to the log of events. In an input, {@code RUN} stands for the ID of the log's run. */
+/** Fuzzes {@code Last-Event-ID} handling. {@code RUN} in an input is replaced with the log's run ID. */
 public class LastEventIdFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
     private static final int EVENTS = 3;
     private static final EventLog LOG = log();
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, LastEventIdFuzzTest::check);
     }

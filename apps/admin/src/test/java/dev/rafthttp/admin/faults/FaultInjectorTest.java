@@ -27,7 +27,7 @@ class FaultInjectorTest {
     private final FaultInjector faults = new FaultInjector();
     private final RecordingPath path = new RecordingPath();
 
-    /** What happened, as text: the commit of a heartbeat that was sent, or what else was done. */
+    /** Records each call as a string, identifying messages by commit index. */
     private static final class RecordingPath implements MessagePath {
         private final List<String> events = new CopyOnWriteArrayList<>();
 
@@ -190,7 +190,7 @@ class FaultInjectorTest {
     @Test
     void shouldChargeDelayedMessagesByTheirDecodedSize() {
         set("{\"action\":\"delay\",\"delay\":\"60m\"}");
-        // 200 kB when encoded, and more than 6 MB when decoded.
+        // 200 kB encoded, but more than 6 MB decoded.
         Message emptyEntries = TestMessages.app(1).toBuilder()
                 .addAllEntries(Collections.nCopies(100_000, Entry.getDefaultInstance()))
                 .build();

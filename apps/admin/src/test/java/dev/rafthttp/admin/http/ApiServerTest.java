@@ -18,14 +18,14 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.Test;
 
-/** Requests that no handler takes, and what becomes of others when the server closes. */
+/** Tests unhandled requests and graceful shutdown. */
 class ApiServerTest {
     private static final int BODY_BYTES = 16 << 20;
 
     private final URI url = FreeUrls.next();
     private final CountDownLatch asked = new CountDownLatch(1);
 
-    /** Refuses before the body. */
+    /** Rejects every request without reading its body. */
     private final class Refusing extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
@@ -56,7 +56,7 @@ class ApiServerTest {
             CompletableFuture<Void> closed = CompletableFuture.runAsync(server::close);
             OutputStream out = client.getOutputStream();
             for (int sent = 0; sent < BODY_BYTES; sent += 1 << 20) {
-                // It closes once the body is whole, and not before.
+                // close() must wait until the body is complete.
                 assertThat(closed).isNotDone();
                 out.write(new byte[1 << 20]);
             }

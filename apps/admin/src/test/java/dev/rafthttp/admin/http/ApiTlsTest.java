@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An API with a certificate and a token, and the client of this project. */
+/** Tests a TLS and token-protected API with the sidecar client. */
 class ApiTlsTest {
     private static final Optional<String> SECRET = Optional.of("secret");
 
@@ -121,7 +121,7 @@ class ApiTlsTest {
         TestCa next = new TestCa("next");
         try (SidecarHttp http = new SidecarHttp(url, Optional.of(token), Optional.of(trusted(ca)))) {
             http.start();
-            // Each time over a new connection.
+            // Force a new connection for each request.
             Map<String, String> close = Map.of("Connection", "close");
             assertThat(ask(http, close)).isEqualTo("hello");
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which requests have the token, how that is compared, and who may read its file. */
+/** Tests token matching and the token file permission check. */
 class ApiTokenTest {
     @TempDir
     Path folder;
@@ -79,7 +79,7 @@ class ApiTokenTest {
         return lines;
     }
 
-    @DisabledOnOs(OS.WINDOWS) // whose files have no modes
+    @DisabledOnOs(OS.WINDOWS) // no POSIX file permissions
     @ParameterizedTest
     @ValueSource(strings = {"rw-r--r--", "rw-----w-", "rw-rw----", "rwxrwxrwx"})
     void shouldWarnWhenOthersMayUseItsFile(String mode) throws Exception {
@@ -88,7 +88,7 @@ class ApiTokenTest {
         }
     }
 
-    @DisabledOnOs(OS.WINDOWS) // whose files have no modes
+    @DisabledOnOs(OS.WINDOWS) // no POSIX file permissions
     @ParameterizedTest
     @ValueSource(strings = {"rw-------", "r--------", "r--r-----", "rw-r-----"})
     void shouldNotWarnWhenItsFileIsPrivate(String mode) throws Exception {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An API with more clients than it has capacity for. */
+/** Tests the API's connection and reader limits. */
 class CrowdedApiTest {
     private static final int CONNECTIONS = 16;
     private static final int READERS = 2;
@@ -34,7 +34,7 @@ class CrowdedApiTest {
     private final List<Socket> crowd = new ArrayList<>();
     private ApiServer server;
 
-    /** Responds to {@code /last} with headers, and never ends that response. */
+    /** Sends headers for {@code /last} but never completes the response. */
     private static final class Lasting extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {

@@ -24,7 +24,7 @@ import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the server returns for the dashboard. tests/browser shows it in a browser. */
+/** Tests how the dashboard files are served. Rendering is covered by tests/browser. */
 class DashboardFilesTest {
     private static final Pattern OWN_FILE = Pattern.compile("(?:src|href)=\"(/dashboard/[^\"]+)\"");
     private static final Pattern IMPORT = Pattern.compile("from \"\\.(/[^\"]+)\"");

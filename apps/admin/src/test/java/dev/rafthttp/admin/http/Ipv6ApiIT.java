@@ -10,9 +10,9 @@ import java.util.Optional;
 import org.eclipse.jetty.server.Handler;
 import org.junit.jupiter.api.Test;
 
-/** The API on IPv6 loopback, which many containers do not have. */
+/** Tests the API on IPv6 loopback, which is unavailable in many containers. */
 class Ipv6ApiIT {
-    /** As a health check may ask, in HTTP/1.0. Jetty takes the host from the address that the client dialed. */
+    /** HTTP/1.0 health checks may omit Host. Jetty then derives the host from the local address. */
     @Test
     void shouldLetARequestWithoutAHostThroughToTheHandler() throws Exception {
         URI url = URI.create("http://[::1]:" + FreeUrls.next().getPort());

@@ -57,7 +57,7 @@ class PagedResponseTest {
         }
     }
 
-    /** Otherwise a reader for whom there is always more would keep the page maker from all others. */
+    /** Otherwise, a reader with continuous traffic would monopolize the page executor. */
     @Test
     void shouldMakeOnePageForEachSignal() throws Exception {
         ApiServer server = new ApiServer(url, new Paging(), Duration.ofMillis(100));

@@ -12,16 +12,13 @@ import org.eclipse.jetty.server.Request;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/**
- * Gives any headers to what chooses by them how a body is read, and which response a request gets. An input is lines of
- * headers.
- */
+/** Fuzzes content negotiation and body type validation. Each input is a list of header lines. */
 public class RequestHeadersFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 5_000;
     private static final String JSON = "application/json";
     private static final String FRAMES = "application/octet-stream";
 
-    /** Jazzer's entry. */
+    /** Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, RequestHeadersFuzzTest::check);
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which requests an API accepts, according to the headers in which a browser names the page that sent them. */
+/** Tests the {@code Host}, {@code Origin} and {@code Sec-Fetch-Site} checks. */
 class WebGuardTest {
     private final URI url = FreeUrls.next();
     private final AtomicInteger reached = new AtomicInteger();
@@ -108,7 +108,7 @@ class WebGuardTest {
         assertThat(reached).hasValue(0);
     }
 
-    /** As a health check may ask, in HTTP/1.0. Jetty takes the host from the address that the client dialed. */
+    /** HTTP/1.0 health checks may omit Host. Jetty then derives the host from the local address. */
     @Test
     void shouldTakeARequestWithoutAHost() throws Exception {
         URI own = URI.create("http://127.0.0.1:" + url.getPort());

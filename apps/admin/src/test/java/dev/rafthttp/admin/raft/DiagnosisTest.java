@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The problems that follow from observed messages and links. */
+/** Tests the problems derived from observed messages and links. */
 class DiagnosisTest extends ObserverFixture {
     private final Diagnosis diagnosis = new Diagnosis(MemberId::toString);
 
@@ -99,7 +99,7 @@ class DiagnosisTest extends ObserverFixture {
                 .containsExactly(new Problem("unrouted", "critical", "carl cannot be routed: it has no target"));
     }
 
-    /** As in the sidecar tutorial, where a person sends one heartbeat and asks for the status some time later. */
+    /** Mirrors the sidecar tutorial, in which the user sends one heartbeat and checks the status later. */
     @ParameterizedTest
     @ValueSource(longs = {3, 11, 3_600})
     void shouldKeepTheLeaderAndReportNoQuorumWhileAHeartbeatStaysUnanswered(long seconds) {

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** An observer in virtual time, between three members whose links are up. */
+/** Provides an observer with a virtual clock and three connected members. */
 abstract class ObserverFixture {
 
     static final MemberId A = new MemberId(0xa);
@@ -28,7 +28,7 @@ abstract class ObserverFixture {
     private long now;
     RaftObserver observer = observer(Optional.empty());
 
-    /** With a member beside it, the observer has only that member's links. */
+    /** Creates an observer. If {@code self} is present, only that member's links are observed. */
     final RaftObserver observer(Optional<MemberId> self) {
         RaftObserver made = new RaftObserver(self, () -> now);
         links.clear();
@@ -72,7 +72,7 @@ abstract class ObserverFixture {
         now += TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
-    /** Takes all links from and to a member up or down. */
+    /** Activates or deactivates all links to and from a member. */
     final void setLinks(MemberId member, boolean isActive) {
         links.forEach((ends, link) -> {
             if (ends.contains(member)) {
@@ -82,7 +82,7 @@ abstract class ObserverFixture {
     }
 
     static Message.Builder message(MessageType type, long term) {
-        // Replica IDs, which are not those of the members.
+        // Use replica IDs that differ from the member IDs.
         return Message.newBuilder().setType(type).setTerm(term).setFrom(101).setTo(102);
     }
 
@@ -94,7 +94,7 @@ abstract class ObserverFixture {
         observer.saw(group, from.value(), to.value(), message.build());
     }
 
-    /** The leader sends an entry to all others, these followers confirm it, and it is committed. */
+    /** Simulates the leader replicating and committing an entry that the given followers acknowledge. */
     final void commit(long group, MemberId leader, long term, long index, MemberId... confirming) {
         List<MemberId> others =
                 ALL.stream().filter(each -> !each.equals(leader)).toList();

@@ -24,7 +24,7 @@ class DirectoryLockTest {
     @TempDir
     private Path folder;
 
-    /** A program that locks the folder in its argument, prints that, and keeps the lock until its input ends. */
+    /** Locks the directory given as its argument, prints the lock, and holds it until stdin is closed. */
     static final class Holder {
         private Holder() {}
 
@@ -32,7 +32,7 @@ class DirectoryLockTest {
             try (DirectoryLock lock = DirectoryLock.take(Path.of(args[0]), "the holder")) {
                 System.out.println(lock);
                 while (System.in.read() >= 0) {
-                    // Nothing is told but the end.
+                    // Discard input until EOF.
                 }
             }
         }
@@ -42,7 +42,7 @@ class DirectoryLockTest {
     void shouldNameTheFolderAndTheHolderWhenThisProcessHasIt() throws IOException {
         Path made = folder.resolve("a/b");
         try (DirectoryLock held = DirectoryLock.take(made, "the sidecar of member a")) {
-            // Twice: a refusal must not end the lock.
+            // Try twice: a failed attempt must not release the lock.
             for (int attempt = 0; attempt < 2; attempt++) {
                 assertThatExceptionOfType(DirectoryInUseException.class)
                         .isThrownBy(() -> DirectoryLock.take(made, "the sidecar of member b"))
@@ -81,7 +81,7 @@ class DirectoryLockTest {
         }
     }
 
-    /** A process that takes the folder directly after it was released must also find the system's lock free. */
+    /** A thread that locks the directory right after its release must find the OS lock free as well. */
     @Test
     void shouldBeInUseOrFreeWhenItIsTakenWhileItIsClosed() throws Exception {
         ExecutorService closing = Executors.newSingleThreadExecutor();
@@ -125,7 +125,7 @@ class DirectoryLockTest {
                     .isThrownBy(() -> DirectoryLock.take(folder, "the next"))
                     .withMessage(folder.toRealPath() + " is in use by the holder, process " + holder.pid());
         }
-        // Its process was killed.
+        // Killing the holder released the lock.
         DirectoryLock.take(folder, "the next").close();
     }
 

@@ -25,7 +25,7 @@ class JsonFileTest {
 
     private record Content(String text) {}
 
-    /** The JDK's flight recorder sees each fsync. */
+    /** Uses JDK Flight Recorder to observe each fsync. */
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "directories cannot be synced there")
     void shouldSyncTheFileAndThenItsFolder() throws IOException {

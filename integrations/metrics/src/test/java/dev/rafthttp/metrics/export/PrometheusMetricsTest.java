@@ -202,7 +202,7 @@ class PrometheusMetricsTest {
                 .isZero();
     }
 
-    /** Of the pipeline, whose messages are sent by many threads. The lanes of streams have one writer at a time. */
+    /** Uses the pipeline lane, because stream lanes have only one writer at a time. */
     @Test
     void shouldCountEveryMessageWhenManyThreadsPostAtTheSameTime() throws InterruptedException {
         int each = 10_000;

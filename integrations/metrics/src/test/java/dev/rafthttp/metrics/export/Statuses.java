@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The status of a peer as a transport tells it. */
+/** Provides canned peer statuses. */
 final class Statuses {
     private Statuses() {}
 
-    /** Adds an active peer, of which three messages wait in each lane. */
+    /** Starts an active peer with three queued messages in each lane. */
     static PeerListener start(TransportListener transport, MemberId id, SnapshotProgress... snapshots) {
         LaneStatus lane = new LaneStatus(
                 true, false, 3, 300, 2, 10, 8, 0, Map.of(), 0, 0, Optional.empty(), PeerStatus.Encoding.NONE);

@@ -17,7 +17,10 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Three members replicate a list of words. Then a fourth joins, and prints the list. Usually each has a process of its own. */
+/**
+ * Replicates a list of words across three members, then adds a fourth member and prints its list. In production, each
+ * member would run in its own process.
+ */
 final class ReplicatedList {
     private static final List<MemberEndpoint> FOUNDERS = List.of(
             MemberEndpoint.of(1, "http://127.0.0.1:12391"),
@@ -89,7 +92,7 @@ final class ReplicatedList {
         }
     }
 
-    /** Appends each new word, and returns the list. The empty word only reads. */
+    /** Appends each new word and returns the list. The empty word is a read-only query. */
     private static final class Words implements StateMachine {
         private final List<Object> words = new ArrayList<>();
 

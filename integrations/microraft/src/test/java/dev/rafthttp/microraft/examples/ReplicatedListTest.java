@@ -7,7 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the MicroRaft program of the tutorial. */
+/** Runs the MicroRaft example program. */
 class ReplicatedListTest {
 
     @Test

@@ -1,4 +1,4 @@
-/** The program that docs/guides/microraft.md shows. */
+/** The example program for docs/guides/microraft.md. */
 @NullMarked
 package dev.rafthttp.microraft.examples;
 
