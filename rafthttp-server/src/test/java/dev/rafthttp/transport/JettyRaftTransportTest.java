@@ -54,7 +54,7 @@ class JettyRaftTransportTest {
 
             assertThatThrownBy(second::start)
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasMessage("cannot listen at 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
+                    .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
 
             // All that was dialled before the failure stands in the backlog by now.
             peer.setSoTimeout(1);

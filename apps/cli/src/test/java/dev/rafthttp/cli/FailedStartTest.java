@@ -62,7 +62,7 @@ class FailedStartTest {
                             + " --state-dir=$DIR/new/state --snapshot-dir=$DIR/new/snapshots"))
                     .isOne();
 
-            assertThat(error()).contains(": " + option + ": cannot listen at ", address + ": Address already in use");
+            assertThat(error()).contains(": " + option + ": cannot listen on ", address + ": Address already in use");
             assertThat(directory).isEmptyDirectory();
         }
     }

@@ -84,7 +84,7 @@ record MemberDocument(
         Function<String, URI> url = text -> HttpUrl.parse(text, topology.scheme());
         List<URI> frontends = fields.oneOrList("frontend", expected, url);
         List<URI> nextHop = topology.allowsEitherScheme()
-                ? fields.oneOrList(hop, HttpUrl.EXPECTED_OF_PEER, HttpUrl::parsePeer)
+                ? fields.oneOrList(hop, HttpUrl.PEER_SYNTAX, HttpUrl::parsePeer)
                 : fields.oneOrList(hop, expected, url);
         fields.validate();
         if (needsFrontend && frontends.isEmpty()) {

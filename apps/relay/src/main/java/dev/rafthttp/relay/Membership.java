@@ -96,7 +96,7 @@ final class Membership {
         given.values().forEach(member -> names.put(member.id(), member.name()));
         configured = Set.copyOf(given.keySet());
         ChangesFile.Changes<RelayMember> changes = file.read();
-        file.warnOfRemoved(changes, given.keySet());
+        file.warnAboutRemoved(changes, given.keySet());
         given.putAll(changes.put());
         Optional<ClusterFile.Learned> kept = learned.flatMap(cluster -> cluster.read(topology));
         Set<MemberId> former = kept.map(ClusterFile.Learned::former).orElse(Set.of());

@@ -90,7 +90,7 @@ class MembersFileTest {
         assertThatExceptionOfType(StateFileException.class)
                 .isThrownBy(() -> MemberDocument.file(folder, ALONE).read())
                 .withMessageContaining("members.json")
-                .withMessageContaining("repair it, or move it away");
+                .withMessageContaining("repair or move the file");
     }
 
     @Test
@@ -109,7 +109,7 @@ class MembersFileTest {
 
         assertThatExceptionOfType(StateFileException.class)
                 .isThrownBy(() -> MemberDocument.file(folder, ALONE).read())
-                .withMessage(folder.resolve("members.json") + " is of cluster c2, not of this cluster, c1: use another"
-                        + " --state-dir, or move the file away");
+                .withMessage(folder.resolve("members.json") + " belongs to cluster c2, not c1; use a different"
+                        + " --state-dir or move the file");
     }
 }

@@ -113,7 +113,7 @@ class MembershipTest {
                     .singleElement()
                     .asString()
                     .contains(
-                            "member a is in the options", "members.json lists it as removed", "restored from a backup");
+                            "member a is recorded as removed", "members.json", "restored from a backup");
         }
     }
 

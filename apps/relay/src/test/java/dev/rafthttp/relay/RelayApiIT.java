@@ -246,7 +246,7 @@ class RelayApiIT {
                     ask("PUT", "/v1/members/b", member("b", squatter.url(), Relays.freeUrl()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);
             assertThat(error(httpResponse))
-                    .isEqualTo("cannot listen at " + squatter.url() + ": Address already in use");
+                    .isEqualTo("cannot listen on " + squatter.url() + ": Address already in use");
 
             httpResponse = ask("PUT", "/v1/members/a", member("a", squatter.url(), target.url()));
             assertThat(httpResponse.statusCode()).isEqualTo(409);
@@ -369,20 +369,20 @@ class RelayApiIT {
 
     @Test
     void shouldNameTheValueAndWhatIsExpectedWhenTheInputIsWrong() throws Exception {
-        assertBad("/v1/members/xyz", "{}", "member ID \"xyz\" is not 1 to 16 hexadecimal digits");
+        assertBad("/v1/members/xyz", "{}", "invalid member ID \"xyz\"");
         assertBad("/v1/members/b", "nonsense", "expected a JSON object with name, frontend and target");
         assertBad("/v1/members/b", "[1]", "expected a JSON object with name, frontend and target");
         assertBad(
                 "/v1/members/b",
                 "{\"name\":\"b\"",
-                "not JSON: there is an error at or after $.name: expected a JSON object with name, frontend and target");
+                "not JSON: there is an error at or after $.name; expected a JSON object with name, frontend and target");
         assertBad(
                 "/v1/members/b",
                 "{\"name\":\"\",\"frontend\":\"ftp://x:1\",\"target\":7,\"uplink\":\"x\"}",
                 "uplink is unknown: expected only id, name, frontend, learner, target;"
                         + " name \"\": expected a name without '=' and ',';"
                         + " frontend \"ftp://x:1\": expected http://HOST:PORT; its scheme is neither http nor https; target"
-                        + " 7: expected http://HOST:PORT; its scheme is neither http nor https");
+                        + " 7: expected http://HOST:PORT; the scheme must be http or https");
         assertBad(
                 "/v1/members/b",
                 "{\"name\":\"b\"}",

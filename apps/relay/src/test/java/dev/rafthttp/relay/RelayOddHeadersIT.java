@@ -51,7 +51,7 @@ class RelayOddHeadersIT {
     @ParameterizedTest
     @ValueSource(strings = {"GET /v1/status", "GET /v1/events", "GET /v1/tap", "PUT /v1/members/c"})
     void shouldBlameTheClientWhenARequestToTheApiHasAnOddHeader(String request) throws Exception {
-        assertThat(OddHeaders.blamedOnTheServer(node, request)).isEmpty();
+        assertThat(OddHeaders.findServerErrors(node, request)).isEmpty();
     }
 
     @ParameterizedTest
@@ -65,6 +65,6 @@ class RelayOddHeadersIT {
                 "POST /raft/snapshot" + OF_CLUSTER
             })
     void shouldBlameTheClientWhenARequestToAFrontendHasAnOddHeader(String request) throws Exception {
-        assertThat(OddHeaders.blamedOnTheServer(frontend, request)).isEmpty();
+        assertThat(OddHeaders.findServerErrors(frontend, request)).isEmpty();
     }
 }

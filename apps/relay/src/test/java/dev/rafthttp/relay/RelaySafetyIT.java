@@ -60,10 +60,10 @@ class RelaySafetyIT {
         try (Relay relay = new Relay(options);
                 LogLines log = LogLines.of(SafetyWatch.class)) {
             relay.start();
-            relay.traffic().tap().saw(heartbeat(0xa, 0xc));
+            relay.traffic().tap().observe(heartbeat(0xa, 0xc));
             assertThat(safety(options).get("count").getAsLong()).isZero();
 
-            relay.traffic().tap().saw(heartbeat(0xb, 0xc));
+            relay.traffic().tap().observe(heartbeat(0xb, 0xc));
 
             JsonObject safety = safety(options);
             assertThat(safety.get("messages").getAsLong()).isEqualTo(2);
@@ -77,7 +77,7 @@ class RelaySafetyIT {
             assertThat(log.texts())
                     .singleElement()
                     .asString()
-                    .contains("election-safety is violated: term 7 has two leaders, a and b; first: MsgHeartbeat");
+                    .contains("election-safety violated: term 7 has two leaders, a and b; first: MsgHeartbeat");
             String metrics = ask("GET", options, "/metrics").body();
             assertThat(metrics).contains("rafthttp_safety_violations_total{property=\"election-safety\"} 1.0");
 

@@ -54,10 +54,10 @@ class RelayStartTest {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> fail(options(frontend, real, Relays.freeUrl(), "second")))
-                    .withMessage("cannot listen at " + frontend + ": Address already in use");
+                    .withMessage("cannot listen on " + frontend + ": Address already in use");
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> fail(options(Relays.freeUrl(), real, node, "second")))
-                    .withMessage("cannot listen at " + node + ": Address already in use");
+                    .withMessage("cannot listen on " + node + ": Address already in use");
 
             assertThat(target.wasDialled()).isFalse();
         }
@@ -71,7 +71,7 @@ class RelayStartTest {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> fail(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
-                    .withMessage("--state-dir \"" + state + "\": expected a directory that no other process uses, but "
+                    .withMessage("--state-dir \"" + state + "\": cannot lock the directory: "
                             + state.toRealPath() + " is in use by the relay of cluster cafe, " + SELF);
         }
     }

@@ -269,7 +269,7 @@ class RelayTlsIT {
                                 .getAsJsonObject(),
                         topology,
                         Optional.empty()))
-                .withMessage("target \"http://x:2\": expected https://HOST:PORT; its scheme is not https");
+                .withMessage("target \"http://x:2\": expected https://HOST:PORT; the scheme must be https");
     }
 
     /** Asks in the name of b for the stream of a. */

@@ -65,7 +65,7 @@ final class Incoming implements IncomingSnapshots.Node {
         RoutedMessage routed = observe(snapshot.envelope());
         if (instruments
                 .faults()
-                .filter(faults -> faults.loses(routed, path(routed, () -> RaftCallback.ACCEPTED)))
+                .filter(faults -> faults.dropsSnapshot(routed, path(routed, () -> RaftCallback.ACCEPTED)))
                 .isPresent()) {
             snapshot.fail(new IOException("dropped by a fault rule"));
             return snapshot.delivery();
@@ -77,8 +77,8 @@ final class Incoming implements IncomingSnapshots.Node {
         // After a suspension this detaches the node, so that it does not get this stale message.
         suspension.epoch();
         RoutedMessage routed = RoutedMessage.receivedBy(member, envelope);
-        instruments.tap().saw(routed);
-        instruments.raft().saw(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
+        instruments.tap().observe(routed);
+        instruments.raft().observe(envelope.group(), envelope.peer().value(), member.value(), envelope.message());
         return routed;
     }
 

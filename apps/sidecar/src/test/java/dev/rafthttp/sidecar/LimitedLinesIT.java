@@ -33,7 +33,7 @@ class LimitedLinesIT extends SidecarFixture {
         ask("POST", nodeA.resolve("/v1/messages"), "text/plain", body);
 
         assertThat(node.texts())
-                .filteredOn(line -> line.contains("is refused with"))
+                .filteredOn(line -> line.contains("rejected with status"))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("PUT /v1/peers/c", "415"),
                         line -> assertThat(line).contains("PUT /v1/peers/c", "400"),

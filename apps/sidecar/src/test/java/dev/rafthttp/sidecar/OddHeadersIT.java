@@ -32,7 +32,7 @@ class OddHeadersIT extends SidecarFixture {
                 "PUT /v1/peers/c"
             })
     void shouldBlameTheClientWhenTheNodeSendsAnOddHeader(String request) throws Exception {
-        assertThat(OddHeaders.blamedOnTheServer(nodeA, request)).isEmpty();
+        assertThat(OddHeaders.findServerErrors(nodeA, request)).isEmpty();
     }
 
     @ParameterizedTest
@@ -48,6 +48,6 @@ class OddHeadersIT extends SidecarFixture {
     void shouldBlameTheClientWhenAPeerSendsAnOddHeader(String request) throws Exception {
         String asPeer = request + "\nX-Server-From: b\nX-Server-Version: 3.6.0\nX-Etcd-Cluster-ID: cafe\nX-Raft-To: a";
 
-        assertThat(OddHeaders.blamedOnTheServer(peerA, asPeer)).isEmpty();
+        assertThat(OddHeaders.findServerErrors(peerA, asPeer)).isEmpty();
     }
 }

@@ -30,7 +30,7 @@ class SidecarStartTest extends SidecarFixture {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
-                    .withMessage("cannot listen at " + nodeA + ": Address already in use");
+                    .withMessage("cannot listen on " + nodeA + ": Address already in use");
 
             assertThat(peer.wasDialled()).isFalse();
         }
@@ -44,7 +44,7 @@ class SidecarStartTest extends SidecarFixture {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
-                    .withMessageContaining("cannot listen at")
+                    .withMessageContaining("cannot listen on")
                     .withMessageContaining("Address already in use");
 
             assertThat(peer.wasDialled()).isFalse();
@@ -60,7 +60,7 @@ class SidecarStartTest extends SidecarFixture {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
-                    .withMessageStartingWith("cannot listen at " + socket + ": another process listens there");
+                    .withMessageStartingWith("cannot listen on " + socket + ": another process is listening");
 
             assertThat(peer.wasDialled()).isFalse();
         }
@@ -84,7 +84,7 @@ class SidecarStartTest extends SidecarFixture {
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> start(options))
                     .withMessage("--snapshot-dir \"" + snapshots
-                            + "\": expected a directory that no other process uses, but "
+                            + "\": cannot lock the directory: "
                             + snapshots.toRealPath() + " is in use by the sidecar of member a, process "
                             + ProcessHandle.current().pid());
 
@@ -100,7 +100,7 @@ class SidecarStartTest extends SidecarFixture {
                 .isThrownBy(() -> new Sidecar(
                         second(peerA, peerB, nodeA, file.getFileName().toString())))
                 .withMessageStartingWith(
-                        "--snapshot-dir \"" + file + "/snapshots-a\": expected a directory that can be made")
+                        "--snapshot-dir \"" + file + "/snapshots-a\": cannot create or write the directory")
                 .withMessageContaining(file.toString());
     }
 
@@ -111,7 +111,7 @@ class SidecarStartTest extends SidecarFixture {
 
         assertThatExceptionOfType(CannotRunException.class)
                 .isThrownBy(this::a)
-                .withMessageStartingWith(state + " is of cluster 77, not of this cluster, ");
+                .withMessageStartingWith(state + " belongs to cluster 77, not ");
     }
 
     @Test

@@ -40,7 +40,7 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
             this.directory = directory == null ? Files.createTempDirectory("rafthttp-uploads-") : directory;
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "cannot create the directory for uploads; set uploadDirectory: " + Failures.brief(e), e);
+                    "cannot create the upload directory (see uploadDirectory): " + Failures.brief(e), e);
         }
     }
 
@@ -71,7 +71,7 @@ public final class ChunkReceiver implements SnapshotReceiver, AutoCloseable {
             }
             Files.delete(directory);
         } catch (IOException | UncheckedIOException e) {
-            LOG.debug("the temporary directory {} was not deleted", directory, e);
+            LOG.debug("failed to delete temporary directory {}", directory, e);
         }
     }
 }

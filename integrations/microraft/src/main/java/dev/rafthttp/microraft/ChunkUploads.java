@@ -38,7 +38,7 @@ final class ChunkUploads {
     private final RaftpbMapping mapping;
     private final Consumer<Message> send;
     private final BiFunction<Message, SnapshotSource, CompletionStage<Void>> uploader;
-    private final Map<RaftEndpoint, Key> underWay = new HashMap<>();
+    private final Map<RaftEndpoint, Key> inFlight = new HashMap<>();
     private final Map<RaftEndpoint, Upload> next = new HashMap<>();
 
     /** @param term the message's term, included because a member ignores chunks sent in an earlier term */
@@ -65,7 +65,7 @@ final class ChunkUploads {
     /** Sends a request with its chunk. Does not block. */
     void send(RaftEndpoint to, InstallSnapshotRequest request, SnapshotChunk chunk) throws IOException {
         Key key = new Key(request.getTerm(), chunk.getIndex(), chunk.getSnapshotChunkIndex());
-        if (isUnderWay(to, key)) {
+        if (isInFlight(to, key)) {
             return;
         }
         Message message = mapping.write(to, request);
@@ -74,29 +74,29 @@ final class ChunkUploads {
             return;
         }
         Upload upload = split(key, message);
-        if (beginOrWait(to, upload)) {
+        if (startOrQueue(to, upload)) {
             start(to, upload);
         }
     }
 
-    private synchronized boolean isUnderWay(RaftEndpoint to, Key key) {
-        return key.equals(underWay.get(to));
+    private synchronized boolean isInFlight(RaftEndpoint to, Key key) {
+        return key.equals(inFlight.get(to));
     }
 
-    private synchronized boolean beginOrWait(RaftEndpoint to, Upload upload) {
-        boolean begins = underWay.putIfAbsent(to, upload.key) == null;
-        if (!begins) {
+    private synchronized boolean startOrQueue(RaftEndpoint to, Upload upload) {
+        boolean canStart = inFlight.putIfAbsent(to, upload.key) == null;
+        if (!canStart) {
             next.put(to, upload);
         }
-        return begins;
+        return canStart;
     }
 
-    private synchronized @Nullable Upload takeNext(RaftEndpoint to) {
+    private synchronized @Nullable Upload pollNext(RaftEndpoint to) {
         Upload upload = next.remove(to);
         if (upload == null) {
-            underWay.remove(to);
+            inFlight.remove(to);
         } else {
-            underWay.put(to, upload.key);
+            inFlight.put(to, upload.key);
         }
         return upload;
     }
@@ -105,7 +105,7 @@ final class ChunkUploads {
         // Failures are logged by the transport.
         uploader.apply(upload.message, SnapshotSource.of(upload.data.newInput(), upload.data.size()))
                 .whenComplete((done, failure) -> {
-                    Upload waiting = takeNext(to);
+                    Upload waiting = pollNext(to);
                     if (waiting != null) {
                         start(to, waiting);
                     }
@@ -131,13 +131,13 @@ final class ChunkUploads {
         MessageContext.Builder context = MessageContext.parseFrom(announcement.getContext()).toBuilder();
         context.getOfferBuilder().setChunkIndex(new DataInputStream(data).readInt());
         ByteString.Output chunk = ByteString.newOutput();
-        byte[] piece = new byte[64 << 10];
-        for (int count = data.read(piece); count >= 0; count = data.read(piece)) {
+        byte[] buffer = new byte[64 << 10];
+        for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
             if ((long) chunk.size() + count > MAX_BYTES) {
-                throw new IOException("a snapshot chunk from member " + Long.toHexString(announcement.getFrom())
-                        + " is above the limit of " + MAX_BYTES + " bytes, a quarter of the heap");
+                throw new IOException("snapshot chunk from member " + Long.toHexString(announcement.getFrom())
+                        + " exceeds the limit of " + MAX_BYTES + " bytes (a quarter of the heap)");
             }
-            chunk.write(piece, 0, count);
+            chunk.write(buffer, 0, count);
         }
         Message.Builder message =
                 announcement.toBuilder().setContext(context.build().toByteString());

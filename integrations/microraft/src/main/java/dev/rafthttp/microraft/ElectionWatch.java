@@ -54,7 +54,7 @@ final class ElectionWatch {
                 && state.preCandidateState() != null
                 && raft.isLeaderHeartbeatTimeoutElapsed()) {
             LOG.info(
-                    "member {}: the leader {} of group {} is silent, and an old pre-vote never ended; starting an election",
+                    "member {}: leader {} of group {} timed out during a stale pre-vote; starting an election",
                     raft.getLocalEndpoint(),
                     state.leader(),
                     raft.getGroupId());

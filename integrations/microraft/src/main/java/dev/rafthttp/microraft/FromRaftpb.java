@@ -79,7 +79,7 @@ final class FromRaftpb {
                         .setLastLogTerm(LogEntries.term(message.getLogTerm()))
                         .setLastLogIndex(message.getIndex())
                         .build();
-            default -> throw new IllegalArgumentException("MicroRaft has no message for " + message.getType());
+            default -> throw new IllegalArgumentException("unsupported message type " + message.getType());
         };
     }
 

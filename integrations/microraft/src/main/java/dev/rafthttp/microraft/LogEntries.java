@@ -33,8 +33,8 @@ final class LogEntries {
             return raftpb.setType(EntryType.EntryNormal)
                     .setData(operations.write(entry.getOperation()))
                     .build();
-        } catch (IllegalArgumentException foreign) {
-            throw new IllegalArgumentException("entry " + entry.getIndex() + ": " + foreign.getMessage(), foreign);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("cannot encode entry " + entry.getIndex() + ": " + e.getMessage(), e);
         }
     }
 
@@ -43,8 +43,7 @@ final class LogEntries {
             case EntryNormal -> operations.read(entry.getData());
             case EntryConfChange -> fromProto(GroupMembersUpdate.parseFrom(entry.getData()));
             default ->
-                throw new IllegalArgumentException("entry " + Long.toUnsignedString(entry.getIndex()) + " is a "
-                        + entry.getType() + ", expected EntryNormal or EntryConfChange");
+                throw new IllegalArgumentException("entry " + Long.toUnsignedString(entry.getIndex()) + " has unsupported type " + entry.getType());
         };
         return models.createLogEntryBuilder()
                 .setTerm(term(entry.getTerm()))
@@ -61,7 +60,7 @@ final class LogEntries {
     static int term(long term) {
         if (term < 0 || term > Integer.MAX_VALUE) {
             throw new IllegalArgumentException(
-                    "term is " + Long.toUnsignedString(term) + ", not in 0 to " + Integer.MAX_VALUE);
+                    "term " + Long.toUnsignedString(term) + " exceeds MicroRaft's maximum of " + Integer.MAX_VALUE);
         }
         return (int) term;
     }
@@ -92,7 +91,7 @@ final class LogEntries {
                             case REMOVE_MEMBER -> MembershipChangeMode.REMOVE_MEMBER;
                             case MODE_UNSPECIFIED, UNRECOGNIZED ->
                                 throw new IllegalArgumentException(
-                                        "group members update has mode " + update.getModeValue() + ", expected 1 to 3");
+                                        "unknown membership change mode " + update.getModeValue());
                         })
                 .setMembers(endpoints.get(update.getMembersList()))
                 .setVotingMembers(endpoints.get(update.getVotingMembersList()))

@@ -55,7 +55,7 @@ public record MemberEndpoint(MemberId id, List<URI> urls) implements RaftEndpoin
         if (endpoint instanceof MemberEndpoint member) {
             return member.id.value();
         }
-        throw new IllegalArgumentException("endpoint " + endpoint + " is a " + endpoint.getClass() + ", not a member");
+        throw new IllegalArgumentException("endpoint " + endpoint + " is not a MemberEndpoint: " + endpoint.getClass());
     }
 
     /** Converts endpoints to wire IDs with {@link #idOf}, preserving their order. */

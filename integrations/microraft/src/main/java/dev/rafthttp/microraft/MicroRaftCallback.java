@@ -109,7 +109,7 @@ public final class MicroRaftCallback implements RaftCallback {
     /** Terminates the node. */
     @Override
     public void reportRemoved(RemovedMemberException cause) {
-        LOG.error("member {} has been removed from its cluster and stops: {}", member, cause.getMessage());
+        LOG.error("member {} was removed from the cluster; stopping: {}", member, cause.getMessage());
         node().terminate();
         removed.accept(cause);
     }

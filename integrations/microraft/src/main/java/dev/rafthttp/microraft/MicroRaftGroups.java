@@ -123,11 +123,11 @@ public final class MicroRaftGroups implements AutoCloseable {
      */
     public synchronized CompletableFuture<RaftNode> add(long group, RaftNodeBuilder node) {
         if (group == Envelope.NO_GROUP) {
-            throw new IllegalArgumentException("group is 0, which stands for \"no group\": expected 1 to 2^64 - 1");
+            throw new IllegalArgumentException("group ID 0 is reserved for ungrouped messages");
         }
         if (isClosed || replicas.containsKey(group)) {
             throw new IllegalStateException("cannot add group " + Long.toUnsignedString(group) + ": member " + host.id()
-                    + (isClosed ? " is closed" : " has a replica of it"));
+                    + (isClosed ? " is closed" : " already has a replica"));
         }
         ScheduledExecutorService thread = threads.get(Math.floorMod(Long.hashCode(group), threads.size()));
         GroupReplica replica = new GroupReplica(host, group, node, thread, ended -> replicas.remove(group, ended));
@@ -194,7 +194,7 @@ public final class MicroRaftGroups implements AutoCloseable {
         return "member " + host.id() + " with " + replicas.size() + " groups";
     }
 
-    private synchronized @Nullable GroupReplica askHandler(Envelope envelope) {
+    private synchronized @Nullable GroupReplica handleUnknownGroup(Envelope envelope) {
         if (!isClosed && !replicas.containsKey(envelope.group())) {
             unknownGroups.handle(this, envelope);
         }
@@ -208,7 +208,7 @@ public final class MicroRaftGroups implements AutoCloseable {
             check(envelope);
             GroupReplica replica = replicas.get(envelope.group());
             if (replica == null) {
-                replica = askHandler(envelope);
+                replica = handleUnknownGroup(envelope);
             }
             if (replica != null) {
                 replica.process(envelope);
@@ -227,14 +227,13 @@ public final class MicroRaftGroups implements AutoCloseable {
             MemberId owner = host.memberOf().apply(from);
             if (!owner.equals(envelope.peer())) {
                 throw new IOException(
-                        "member " + envelope.peer() + " sends as replica " + Long.toHexString(from) + " of group "
+                        "member " + envelope.peer() + " sent a message as replica " + Long.toHexString(from) + " of group "
                                 + Long.toUnsignedString(envelope.group()) + ", which belongs to member " + owner);
             }
         }
 
         private IOException withoutGroup(Message message) {
-            return new IOException("member " + Long.toHexString(message.getFrom()) + " sends a " + message.getType()
-                    + " without a group, but member " + host.id() + " has only groups");
+            return new IOException("member " + Long.toHexString(message.getFrom()) + " sent " + message.getType() + " without a group ID, which member " + host.id() + " requires");
         }
     }
 
@@ -293,7 +292,7 @@ public final class MicroRaftGroups implements AutoCloseable {
          */
         public Builder threads(int count) {
             if (count < 1) {
-                throw new IllegalArgumentException("threads is " + count + ", expected 1 or more");
+                throw new IllegalArgumentException("threads must be positive: " + count);
             }
             threads = count;
             return this;

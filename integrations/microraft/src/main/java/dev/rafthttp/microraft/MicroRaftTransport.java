@@ -33,7 +33,7 @@ public final class MicroRaftTransport implements Transport {
     private final @Nullable ChunkUploads chunks;
 
     /** Index of the last entry accepted from a leader since startup, or 0. */
-    private long newestTaken;
+    private long lastAcceptedIndex;
 
     /**
      * Creates an adapter for an in-process transport. Snapshot chunks of 512 KiB or more are sent as snapshot data, so
@@ -84,10 +84,10 @@ public final class MicroRaftTransport implements Transport {
                 }
             }
             Message raftpb = mapping.write(target, message);
-            if (message instanceof AppendEntriesSuccessResponse taken) {
-                newestTaken = taken.getLastLogIndex();
+            if (message instanceof AppendEntriesSuccessResponse success) {
+                lastAcceptedIndex = success.getLastLogIndex();
             } else if (message instanceof AppendEntriesFailureResponse) {
-                raftpb = raftpb.toBuilder().setIndex(newestTaken).build();
+                raftpb = raftpb.toBuilder().setIndex(lastAcceptedIndex).build();
             }
             send.accept(raftpb);
         } catch (IOException | RuntimeException failure) {

@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class Rejections {
     /** Maximum number of entries to skip per rejection. */
-    static final int MOST = 10_000;
+    static final int MAX_SKIPPED_ENTRIES = 10_000;
 
     private final RaftpbMapping mapping;
 
@@ -37,17 +37,17 @@ final class Rejections {
      * @throws IOException if the message is corrupt
      */
     void handle(Message rejection, RaftNode leader) throws IOException {
-        long newestTaken = rejection.getIndex();
+        long lastAcceptedIndex = rejection.getIndex();
         long nextIndex = rejection.getRejectHint();
         Rejected rejected = new Rejected(rejection.getTerm(), nextIndex);
-        if (newestTaken > 0
+        if (lastAcceptedIndex > 0
                 && leads(leader, rejection.getTerm())
                 && !rejected.equals(latest.put(rejection.getFrom(), rejected))) {
             // Only the last response carries the sequence number, which triggers MicroRaft's next request.
-            Message.Builder unsent = rejection.toBuilder().setContext(ByteString.EMPTY);
-            long end = Math.max(newestTaken + 2, nextIndex - MOST);
+            Message.Builder synthetic = rejection.toBuilder().setContext(ByteString.EMPTY);
+            long end = Math.max(lastAcceptedIndex + 2, nextIndex - MAX_SKIPPED_ENTRIES);
             for (; nextIndex > end; nextIndex--) {
-                leader.handle(mapping.read(unsent.setRejectHint(nextIndex).build()));
+                leader.handle(mapping.read(synthetic.setRejectHint(nextIndex).build()));
             }
         }
         leader.handle(

@@ -10,7 +10,7 @@ final class StringOperations implements OperationCodec {
         if (operation instanceof String text) {
             return ByteString.copyFromUtf8(text);
         }
-        throw new IllegalArgumentException(operation.getClass().getName() + " is no operation, expected a String");
+        throw new IllegalArgumentException("operation must be a String, not " + operation.getClass().getName());
     }
 
     @Override

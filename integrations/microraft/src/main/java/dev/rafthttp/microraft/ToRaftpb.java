@@ -53,7 +53,7 @@ final class ToRaftpb {
 
     Message write(RaftEndpoint to, RaftMessage message) {
         if (!message.getGroupId().equals(groupId)) {
-            throw new IllegalArgumentException("a message for group " + message.getGroupId() + ", not for " + groupId);
+            throw new IllegalArgumentException("message belongs to group " + message.getGroupId() + ", not " + groupId);
         }
         Message.Builder raftpb = Message.newBuilder()
                 .setTo(MemberEndpoint.idOf(to))
@@ -163,7 +163,7 @@ final class ToRaftpb {
                     .setIndex(trigger.getLastLogIndex());
         } else {
             throw new IllegalArgumentException(
-                    "raftpb has no message for " + message.getClass().getName());
+                    "unsupported message class " + message.getClass().getName());
         }
     }
 
@@ -195,7 +195,7 @@ final class ToRaftpb {
                 || chunk.getSnapshotChunkCount() != install.getTotalSnapshotChunkCount()
                 || chunk.getGroupMembersView().getLogIndex()
                         != install.getGroupMembersView().getLogIndex()) {
-            throw new IllegalArgumentException(chunk + " is not a part of the snapshot in " + install);
+            throw new IllegalArgumentException(chunk + " does not belong to the snapshot in " + install);
         }
     }
 }

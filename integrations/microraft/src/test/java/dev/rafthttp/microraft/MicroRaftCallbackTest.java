@@ -61,11 +61,11 @@ class MicroRaftCallbackTest {
 
         assertThat(calls)
                 .extracting(call -> ((AppendEntriesFailureResponse) call).getExpectedNextIndex())
-                .as("the leader goes back by one for each, and then sends entry 26")
+                .as("one rejection per skipped entry, down to entry 26")
                 .containsExactly(30L, 29L, 28L, 27L);
         assertThat(calls)
                 .extracting(call -> ((AppendEntriesFailureResponse) call).getFlowControlSequenceNumber())
-                .as("the leader sends the next request after the response to the latest one")
+                .as("only the last rejection carries the sequence number")
                 .containsExactly(0L, 0L, 0L, rejection.getFlowControlSequenceNumber());
     }
 
@@ -107,7 +107,7 @@ class MicroRaftCallbackTest {
 
         process(message.toBuilder().setIndex(1).build());
 
-        assertThat(calls).hasSize(Rejections.MOST + 1);
+        assertThat(calls).hasSize(Rejections.MAX_SKIPPED_ENTRIES + 1);
     }
 
     @Test
@@ -137,7 +137,7 @@ class MicroRaftCallbackTest {
         try (LogLines log = LogLines.of(MicroRaftCallback.class)) {
             callback.reportRemoved(cause);
 
-            assertThat(log.texts()).containsExactly("member 1 has been removed from its cluster and stops: no more");
+            assertThat(log.texts()).containsExactly("member 1 was removed from the cluster; stopping: no more");
         }
         assertThat(calls).containsExactly("terminate", cause);
     }

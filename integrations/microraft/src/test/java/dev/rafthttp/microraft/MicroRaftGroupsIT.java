@@ -79,12 +79,12 @@ class MicroRaftGroupsIT {
 
     @Test
     void shouldKeepGroupsApartWhenTheyComeAndGo() {
-        LongStream.rangeClosed(1, 50).forEach(group -> found(group, 0x11, 0x12, 0x13));
+        LongStream.rangeClosed(1, 50).forEach(group -> createGroup(group, 0x11, 0x12, 0x13));
         LongStream.rangeClosed(1, 50).forEach(group -> write(group, "first of " + group));
 
         LongStream.rangeClosed(1, 25)
                 .forEach(group -> members.forEach(member -> member.remove(group).join()));
-        LongStream.rangeClosed(51, 75).forEach(group -> found(group, 0x11, 0x12, 0x13));
+        LongStream.rangeClosed(51, 75).forEach(group -> createGroup(group, 0x11, 0x12, 0x13));
         LongStream.rangeClosed(51, 75).forEach(group -> write(group, "first of " + group));
 
         for (long replica = 0x11; replica <= 0x13; replica++) {
@@ -105,7 +105,7 @@ class MicroRaftGroupsIT {
     @ValueSource(ints = {1, 600_000})
     void shouldGiveEachNewReplicaTheSnapshotOfItsGroupWhenTheHandlerAddsIt(int bytes) {
         for (long group = 1; group <= 2; group++) {
-            found(group, 0x11, 0x12);
+            createGroup(group, 0x11, 0x12);
             write(group, Long.toString(group).repeat(bytes));
             for (int i = 0; i < 20; i++) {
                 write(group, "");
@@ -127,7 +127,7 @@ class MicroRaftGroupsIT {
 
     @Test
     void shouldReplicateToAMemberAgainWhenItsReplicaReturnsWithANewId() {
-        found(1, 0x11, 0x12, 0x13);
+        createGroup(1, 0x11, 0x12, 0x13);
         write(1, "before");
         long leader =
                 onLeader(1, node -> CompletableFuture.completedFuture(MemberEndpoint.idOf(node.getLocalEndpoint())));
@@ -197,7 +197,7 @@ class MicroRaftGroupsIT {
 
     @Test
     void shouldForgetAReplicaWhenItTerminates() {
-        found(1, 0x11);
+        createGroup(1, 0x11);
 
         member(1).node(1).orElseThrow().terminate().join();
 
@@ -222,14 +222,14 @@ class MicroRaftGroupsIT {
 
     @Test
     void shouldRefuseAGroupWhenItCannotRunHere() {
-        found(1, 0x11);
+        createGroup(1, 0x11);
 
-        assertThatThrownBy(() -> found(0, 0x11)).hasMessageContaining("group is 0");
-        assertThatThrownBy(() -> found(1, 0x21)).hasMessage("cannot add group 1: member 1 has a replica of it");
+        assertThatThrownBy(() -> createGroup(0, 0x11)).hasMessageContaining("group ID 0 is reserved");
+        assertThatThrownBy(() -> createGroup(1, 0x21)).hasMessage("cannot add group 1: member 1 already has a replica");
         assertThatThrownBy(() -> member(1).add(2, node(2, 0x12, 0x12)).join())
                 .hasMessage("replica 12 of group 2 belongs to member 2, but this is member 1");
         close();
-        assertThatThrownBy(() -> found(2, 0x11)).hasMessage("cannot add group 2: member 1 is closed");
+        assertThatThrownBy(() -> createGroup(2, 0x11)).hasMessage("cannot add group 2: member 1 is closed");
     }
 
     private static Envelope heartbeat(long from, long to, long term) {
@@ -263,7 +263,7 @@ class MicroRaftGroupsIT {
                 .setStateMachine(register(group, replica));
     }
 
-    private void found(long group, long... replicas) {
+    private void createGroup(long group, long... replicas) {
         for (long replica : replicas) {
             member(replica).add(group, node(group, replica, replicas)).join();
         }

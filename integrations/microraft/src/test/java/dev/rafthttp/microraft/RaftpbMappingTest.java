@@ -68,14 +68,14 @@ class RaftpbMappingTest {
 
     @Test
     void shouldCoverEveryMessageWhenMicroRaftHasAFactoryMethodForIt() {
-        Set<String> made = Stream.of(RaftModelFactory.class.getMethods())
+        Set<String> supported = Stream.of(RaftModelFactory.class.getMethods())
                 .map(method -> method.getReturnType())
                 .filter(builder -> builder.getEnclosingClass() != null
                         && RaftMessage.class.isAssignableFrom(builder.getEnclosingClass()))
                 .map(builder -> builder.getEnclosingClass().getName())
                 .collect(Collectors.toSet());
 
-        assertThat(messageClasses().map(Class::getName)).containsExactlyInAnyOrderElementsOf(made);
+        assertThat(messageClasses().map(Class::getName)).containsExactlyInAnyOrderElementsOf(supported);
     }
 
     @Test
@@ -180,7 +180,7 @@ class RaftpbMappingTest {
 
         assertThatThrownBy(() -> mapping.write(random.endpoint(), random.append(List.of(random.entry(foreign)))))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageMatching("entry \\d+: java.lang.Integer is no operation, .*");
+                .hasMessageMatching("cannot encode entry \\d+: operation must be a String, not java.lang.Integer");
     }
 
     @Test

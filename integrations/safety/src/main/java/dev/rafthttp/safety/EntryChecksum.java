@@ -41,7 +41,7 @@ final class EntryChecksum extends ByteOutput {
         try {
             UnsafeByteOperations.unsafeWriteTo(entry.getData(), this);
         } catch (IOException e) {
-            throw new UncheckedIOException("a checksum does not write anywhere", e);
+            throw new UncheckedIOException("unexpected I/O error while computing a checksum", e);
         }
         int value = (int) crc.getValue();
         return value == UNKNOWN ? 1 : value;

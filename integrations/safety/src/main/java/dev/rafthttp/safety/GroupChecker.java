@@ -7,13 +7,13 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 /** Checks each message of a Raft group against the group's history. Guarded by the {@link SafetyChecker} lock. */
 final class GroupChecker {
     /** The history limits of a group: the number of entries, entries per segment, and terms. */
-    record Memory(int entries, int segment, int terms) {
+    record Limits(int entries, int segment, int terms) {
         /** Limits for multi-group clusters: about 10 KB per group when the log is full. */
-        static final Memory SMALL = new Memory(256, 32, 8);
+        static final Limits SMALL = new Limits(256, 32, 8);
 
         /** Returns the limits for a single-group cluster. */
-        static Memory large(int entries) {
-            return new Memory(entries, 4096, Terms.MAX);
+        static Limits large(int entries) {
+            return new Limits(entries, 4096, Terms.MAX);
         }
     }
 
@@ -21,10 +21,10 @@ final class GroupChecker {
     private final Terms terms;
     private final SharedLog log;
 
-    GroupChecker(Memory memory, Violations violations) {
+    GroupChecker(Limits limits, Violations violations) {
         this.violations = violations;
-        terms = new Terms(memory.terms);
-        log = new SharedLog(violations, memory.entries, memory.segment);
+        terms = new Terms(limits.terms);
+        log = new SharedLog(violations, limits.entries, limits.segment);
     }
 
     /** @param checksums the entry checksums if the message is a MsgApp */
@@ -32,14 +32,14 @@ final class GroupChecker {
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> {
                 Term term = leader(seen);
-                term.commits(message.getCommit());
-                showLog(message, checksums, seen, term);
+                term.recordCommit(message.getCommit());
+                checkEntries(message, checksums, seen, term);
             }
             case MsgTimeoutNow -> leader(seen);
             case MsgVote -> candidate(message, seen);
             case MsgVoteResp -> {
                 if (!message.getReject()) {
-                    terms.of(seen.term()).votesFor(seen.to(), seen.from(), seen, violations);
+                    terms.of(seen.term()).recordVote(seen.to(), seen.from(), seen, violations);
                 }
             }
             case MsgSnap -> snapshot(message.getSnapshot().getMetadata(), seen);
@@ -51,31 +51,30 @@ final class GroupChecker {
 
     private Term leader(Seen seen) {
         Term term = terms.of(seen.term());
-        term.isLedBy(seen, violations);
+        term.recordLeader(seen, violations);
         return term;
     }
 
     private void candidate(Message vote, Seen seen) {
         if (vote.getLogTerm() >= seen.term()) {
-            isAhead(vote.getIndex(), vote.getLogTerm(), seen);
+            reportTermRegression(vote.getIndex(), vote.getLogTerm(), seen);
         }
-        terms.of(seen.term()).votesFor(seen.from(), seen.from(), seen, violations);
+        terms.of(seen.term()).recordVote(seen.from(), seen.from(), seen, violations);
     }
 
     /** Reports a member whose log has an entry from a future term, which means that its term regressed. */
-    private void isAhead(long index, long logTerm, Seen seen) {
+    private void reportTermRegression(long index, long logTerm, Seen seen) {
         violations.add(
                 SafetyProperty.CURRENT_TERM,
                 seen.term(),
                 seen.from(),
-                "the term of member " + Long.toHexString(seen.from()) + " went back to " + seen.term()
-                        + ": its log has an entry of term " + logTerm,
-                seen.says("entry " + index + " has term " + logTerm),
-                seen.says("its term is " + seen.term()));
+                "member " + Long.toHexString(seen.from()) + " regressed to term " + seen.term() + ": its log contains an entry from term " + logTerm,
+                seen.toObservation("entry " + index + " has term " + logTerm),
+                seen.toObservation("current term is " + seen.term()));
     }
 
-    private void showLog(Message append, int[] checksums, Seen seen, Term leader) {
-        long previousTerm = showPrevious(append, seen, leader);
+    private void checkEntries(Message append, int[] checksums, Seen seen, Term leader) {
+        long previousTerm = checkPreviousEntry(append, seen, leader);
         long index = append.getIndex();
         for (int i = 0; i < checksums.length; i++) {
             Entry entry = append.getEntries(i);
@@ -84,9 +83,9 @@ final class GroupChecker {
             }
             index = entry.getIndex();
             if (entry.getTerm() > seen.term()) {
-                isAhead(index, entry.getTerm(), seen);
+                reportTermRegression(index, entry.getTerm(), seen);
             }
-            log.shows(new SharedLog.Shown(leader, seen, index, entry.getTerm(), checksums[i], previousTerm));
+            log.record(new SharedLog.ObservedEntry(leader, seen, index, entry.getTerm(), checksums[i], previousTerm));
             previousTerm = entry.getTerm();
         }
     }
@@ -96,7 +95,7 @@ final class GroupChecker {
      *
      * @return the term of that entry, or 0 at the start of the log
      */
-    private long showPrevious(Message message, Seen seen, Term leader) {
+    private long checkPreviousEntry(Message message, Seen seen, Term leader) {
         long index = message.getIndex();
         if (index <= 0) {
             return 0;
@@ -105,7 +104,7 @@ final class GroupChecker {
         if (message.getLogTerm() <= 0) {
             return SharedLog.UNKNOWN;
         }
-        log.shows(new SharedLog.Shown(
+        log.record(new SharedLog.ObservedEntry(
                 leader, seen, index, message.getLogTerm(), EntryChecksum.UNKNOWN, SharedLog.UNKNOWN));
         return message.getLogTerm();
     }
@@ -117,8 +116,8 @@ final class GroupChecker {
     private void snapshot(SnapshotMetadata metadata, Seen seen) {
         if (metadata.getIndex() > 0 && metadata.getTerm() > 0) {
             Term term = terms.of(seen.term());
-            term.commits(metadata.getIndex());
-            log.shows(new SharedLog.Shown(
+            term.recordCommit(metadata.getIndex());
+            log.record(new SharedLog.ObservedEntry(
                     term, seen, metadata.getIndex(), metadata.getTerm(), EntryChecksum.UNKNOWN, SharedLog.UNKNOWN));
         }
     }

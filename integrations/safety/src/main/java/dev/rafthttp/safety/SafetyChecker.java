@@ -44,11 +44,11 @@ public final class SafetyChecker {
      */
     public SafetyChecker(int entries, Consumer<SafetyViolation> listener) {
         if (entries <= 0) {
-            throw new IllegalArgumentException("entries is " + entries + ", expected more than 0");
+            throw new IllegalArgumentException("entries must be positive: " + entries);
         }
         this.entries = entries;
         this.listener = listener;
-        this.single = new GroupChecker(GroupChecker.Memory.large(entries), violations);
+        this.single = new GroupChecker(GroupChecker.Limits.large(entries), violations);
     }
 
     /**
@@ -71,7 +71,7 @@ public final class SafetyChecker {
         // Checksums dominate the cost, so compute them outside the lock.
         int[] checksums =
                 EntryChecksum.of(message.getType() == MessageType.MsgApp ? message.getEntriesList() : List.of());
-        List<SafetyViolation> fresh;
+        List<SafetyViolation> pending;
         synchronized (this) {
             messages++;
             // Messages without a term are forwarded for other members or assert nothing.
@@ -79,9 +79,9 @@ public final class SafetyChecker {
                 violations.enterGroup(group);
                 of(group).check(message, checksums, Seen.of(message, timeMillis));
             }
-            fresh = violations.takeFresh();
+            pending = violations.drainPending();
         }
-        fresh.forEach(listener);
+        pending.forEach(listener);
     }
 
     private GroupChecker of(long group) {
@@ -93,7 +93,7 @@ public final class SafetyChecker {
             if (groups.size() == MAX_GROUPS) {
                 groups.remove(groups.keySet().iterator().next());
             }
-            checker = new GroupChecker(GroupChecker.Memory.SMALL, violations);
+            checker = new GroupChecker(GroupChecker.Limits.SMALL, violations);
             groups.put(group, checker);
         }
         return checker;
@@ -110,7 +110,7 @@ public final class SafetyChecker {
      */
     public synchronized void forget() {
         violations = new Violations();
-        single = new GroupChecker(GroupChecker.Memory.large(entries), violations);
+        single = new GroupChecker(GroupChecker.Limits.large(entries), violations);
         groups.clear();
         messages = 0;
     }

@@ -11,7 +11,7 @@ record Seen(long timeMillis, MessageType type, long from, long to, long term) {
         return new Seen(timeMillis, message.getType(), message.getFrom(), message.getTo(), message.getTerm());
     }
 
-    Observation says(String text) {
+    Observation toObservation(String text) {
         return new Observation(
                 Instant.ofEpochMilli(timeMillis), new MemberId(from), new MemberId(to), type, term, text);
     }

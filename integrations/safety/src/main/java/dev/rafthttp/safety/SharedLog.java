@@ -20,7 +20,7 @@ final class SharedLog {
     private static final int MAX_RECEIVERS = 64;
 
     /** A leader's log entry, as observed in a message. */
-    record Shown(Term leader, Seen seen, long index, long term, int checksum, long previousTerm) {}
+    record ObservedEntry(Term leader, Seen seen, long index, long term, int checksum, long previousTerm) {}
 
     /**
      * Entry metadata that consecutive entries usually share.
@@ -30,10 +30,10 @@ final class SharedLog {
      * @param seen the first message with an entry of this origin; timestamps are stored per entry
      */
     record Origin(Term leader, long term, long previousTerm, Seen seen) {
-        boolean isOf(Shown entry, long itsPreviousTerm) {
+        boolean matches(ObservedEntry entry, long entryPreviousTerm) {
             return leader == entry.leader()
                     && term == entry.term()
-                    && previousTerm == itsPreviousTerm
+                    && previousTerm == entryPreviousTerm
                     && seen.type() == entry.seen().type()
                     && seen.from() == entry.seen().from();
         }
@@ -62,7 +62,7 @@ final class SharedLog {
             timesMillis = new long[size];
         }
 
-        void becomes(long newNumber) {
+        void reuseAs(long newNumber) {
             Arrays.fill(origins, null);
             number = newNumber;
         }
@@ -86,7 +86,7 @@ final class SharedLog {
     }
 
     /** Records an entry from a leader's log and checks it against the known entry at that index. */
-    void shows(Shown entry) {
+    void record(ObservedEntry entry) {
         Segment segment = segment(entry.index());
         if (segment == null) {
             return;
@@ -94,23 +94,23 @@ final class SharedLog {
         int at = (int) (entry.index() % segmentSize);
         Origin known = segment.origins[at];
         if (known == null) {
-            keep(segment, at, entry);
+            store(segment, at, entry);
         } else if (known.term() == entry.term()) {
-            same(segment, at, known, entry);
+            checkSameTerm(segment, at, known, entry);
         } else {
-            different(segment, at, known, entry);
+            checkDifferentTerm(segment, at, known, entry);
         }
     }
 
-    private void keep(Segment segment, int at, Shown entry) {
+    private void store(Segment segment, int at, ObservedEntry entry) {
         segment.origins[at] = origin(entry, entry.previousTerm());
         segment.checksums[at] = entry.checksum();
         segment.timesMillis[at] = entry.seen().timeMillis();
     }
 
-    private Origin origin(Shown entry, long previousTerm) {
+    private Origin origin(ObservedEntry entry, long previousTerm) {
         Origin origin = recentOrigins.get(entry.seen().to());
-        if (origin == null || !origin.isOf(entry, previousTerm)) {
+        if (origin == null || !origin.matches(entry, previousTerm)) {
             if (recentOrigins.size() == MAX_RECEIVERS) {
                 recentOrigins.clear();
             }
@@ -133,7 +133,7 @@ final class SharedLog {
             segment = new Segment(number, segmentSize);
             ring[slot] = segment;
         } else if (segment.number < number) {
-            segment.becomes(number);
+            segment.reuseAs(number);
         }
         if (segment.number != number) {
             return null;
@@ -143,7 +143,7 @@ final class SharedLog {
     }
 
     /** Checks an entry with the same index and term as the known entry. */
-    private void same(Segment segment, int at, Origin known, Shown entry) {
+    private void checkSameTerm(Segment segment, int at, Origin known, ObservedEntry entry) {
         int checksum = segment.checksums[at];
         if (checksum == EntryChecksum.UNKNOWN) {
             segment.checksums[at] = entry.checksum();
@@ -154,8 +154,8 @@ final class SharedLog {
                     known,
                     entry,
                     "entry " + entry.index() + " of term " + entry.term() + " has different contents",
-                    "its contents have the checksum " + Integer.toHexString(checksum),
-                    "its contents have the checksum " + Integer.toHexString(entry.checksum()));
+                    "entry has checksum " + Integer.toHexString(checksum),
+                    "entry has checksum " + Integer.toHexString(entry.checksum()));
         }
         long previousTerm = known.previousTerm();
         if (previousTerm == UNKNOWN) {
@@ -166,9 +166,9 @@ final class SharedLog {
                     segment.timesMillis[at],
                     known,
                     entry,
-                    "different entries are before entry " + entry.index() + " of term " + entry.term(),
-                    "the entry before it has term " + previousTerm,
-                    "the entry before it has term " + entry.previousTerm());
+                    "logs diverge before entry " + entry.index() + " of term " + entry.term(),
+                    "previous entry has term " + previousTerm,
+                    "previous entry has term " + entry.previousTerm());
         }
         if (entry.leader().number() > known.leader().number() && !known.isCommitted(entry.index())) {
             segment.origins[at] = origin(entry, previousTerm);
@@ -179,13 +179,13 @@ final class SharedLog {
     }
 
     /** Checks an entry whose term differs from that of the known entry. */
-    private void different(Segment segment, int at, Origin known, Shown entry) {
+    private void checkDifferentTerm(Segment segment, int at, Origin known, ObservedEntry entry) {
         long knownMillis = segment.timesMillis[at];
         long leaderTerm = entry.leader().number();
         long knownLeaderTerm = known.leader().number();
         if (known.isCommitted(entry.index())) {
             if (leaderTerm >= knownLeaderTerm) {
-                isNotKept(knownMillis, known, entry, known.term(), knownLeaderTerm);
+                reportLostEntry(knownMillis, known, entry, known.term(), knownLeaderTerm);
             }
         } else if (leaderTerm == knownLeaderTerm) {
             violated(
@@ -194,25 +194,24 @@ final class SharedLog {
                     known,
                     entry,
                     "the leader of term " + leaderTerm + " changed entry " + entry.index() + " of its own log",
-                    "the entry has term " + known.term(),
-                    "the entry has term " + entry.term());
+                    "entry has term " + known.term(),
+                    "entry has term " + entry.term());
         } else if (leaderTerm > knownLeaderTerm) {
-            keep(segment, at, entry);
+            store(segment, at, entry);
         } else if (entry.index() <= entry.leader().commit()) {
-            isNotKept(knownMillis, known, entry, entry.term(), leaderTerm);
+            reportLostEntry(knownMillis, known, entry, entry.term(), leaderTerm);
         }
     }
 
-    private void isNotKept(long knownMillis, Origin known, Shown entry, long committed, long since) {
+    private void reportLostEntry(long knownMillis, Origin known, ObservedEntry entry, long committed, long since) {
         violated(
                 SafetyProperty.LEADER_COMPLETENESS,
                 knownMillis,
                 known,
                 entry,
-                "entry " + entry.index() + " of term " + committed + " is committed since term " + since
-                        + ", and the leader of term "
+                "entry " + entry.index() + " of term " + committed + " was committed by term " + since + ", but the leader of term "
                         + Math.max(known.leader().number(), entry.leader().number())
-                        + " has another entry",
+                        + " has a different entry",
                 "entry " + entry.index() + " has term " + known.term(),
                 "entry " + entry.index() + " has term " + entry.term());
     }
@@ -221,18 +220,18 @@ final class SharedLog {
             SafetyProperty property,
             long knownMillis,
             Origin known,
-            Shown entry,
-            String what,
+            ObservedEntry entry,
+            String description,
             String before,
             String now) {
-        Seen like = known.seen();
-        Seen first = new Seen(knownMillis, like.type(), like.from(), like.to(), like.term());
+        Seen template = known.seen();
+        Seen first = new Seen(knownMillis, template.type(), template.from(), template.to(), template.term());
         violations.add(
                 property,
                 entry.leader().number(),
                 entry.seen().from(),
-                what,
-                first.says(before),
-                entry.seen().says(now));
+                description,
+                first.toObservation(before),
+                entry.seen().toObservation(now));
     }
 }

@@ -26,12 +26,12 @@ final class Term {
     }
 
     /** Records the sender of a leader-only message as the term's leader. */
-    void isLedBy(Seen seen, Violations violations) {
+    void recordLeader(Seen seen, Violations violations) {
         Seen known = leader;
         if (known == null) {
             leader = seen;
             // A leader must have voted for itself, so any other vote from it in this term is a violation.
-            votesFor(seen.from(), seen.from(), seen, violations);
+            recordVote(seen.from(), seen.from(), seen, violations);
         } else if (known.from() != seen.from()) {
             violations.add(
                     SafetyProperty.ELECTION_SAFETY,
@@ -39,13 +39,13 @@ final class Term {
                     0,
                     "term " + number + " has two leaders, " + Long.toHexString(known.from()) + " and "
                             + Long.toHexString(seen.from()),
-                    known.says("only a leader sends it"),
-                    seen.says("only a leader sends it"));
+                    known.toObservation("sender acts as leader"),
+                    seen.toObservation("sender acts as leader"));
         }
     }
 
     /** Records a vote, including a candidate's implicit vote for itself. */
-    void votesFor(long candidate, long voter, Seen seen, Violations violations) {
+    void recordVote(long candidate, long voter, Seen seen, Violations violations) {
         Vote known = votes.get(voter);
         if (known == null) {
             if (votes.size() < MAX_VOTERS) {
@@ -58,13 +58,13 @@ final class Term {
                     voter,
                     "member " + Long.toHexString(voter) + " voted twice in term " + number + ", for "
                             + Long.toHexString(known.candidate) + " and for " + Long.toHexString(candidate),
-                    known.seen.says(vote(voter, known.candidate)),
-                    seen.says(vote(voter, candidate)));
+                    known.seen.toObservation(vote(voter, known.candidate)),
+                    seen.toObservation(vote(voter, candidate)));
         }
     }
 
     private static String vote(long voter, long candidate) {
-        return "a vote for " + (voter == candidate ? "itself" : Long.toHexString(candidate));
+        return "sender votes for " + (voter == candidate ? "itself" : Long.toHexString(candidate));
     }
 
     /** Returns the highest index known to be committed in this term. */
@@ -73,7 +73,7 @@ final class Term {
     }
 
     /** Marks the leader's entries up to {@code index} as committed, including those not observed yet. */
-    void commits(long index) {
+    void recordCommit(long index) {
         commit = Math.max(commit, index);
     }
 }

@@ -21,7 +21,7 @@ final class Violations {
 
     private final Set<Subject> subjects = new HashSet<>();
     private final List<SafetyViolation> kept = new ArrayList<>();
-    private List<SafetyViolation> fresh = List.of();
+    private List<SafetyViolation> pending = List.of();
     private long count;
     private long group;
 
@@ -61,16 +61,16 @@ final class Violations {
         if (kept.size() < MAX_KEPT) {
             kept.add(violation);
         }
-        List<SafetyViolation> more = new ArrayList<>(fresh);
+        List<SafetyViolation> more = new ArrayList<>(pending);
         more.add(violation);
-        fresh = more;
+        pending = more;
     }
 
     /** Returns the violations added since the last call. */
-    List<SafetyViolation> takeFresh() {
-        List<SafetyViolation> taken = fresh;
-        fresh = List.of();
-        return taken;
+    List<SafetyViolation> drainPending() {
+        List<SafetyViolation> drained = pending;
+        pending = List.of();
+        return drained;
     }
 
     SafetyReport report(long messages) {

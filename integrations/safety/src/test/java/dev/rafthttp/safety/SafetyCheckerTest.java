@@ -63,7 +63,7 @@ class SafetyCheckerTest {
                 .build();
     }
 
-    private void shouldHaveFound(SafetyProperty property, String description) {
+    private void assertViolation(SafetyProperty property, String description) {
         assertThat(violations).singleElement().satisfies(violation -> {
             assertThat(violation.property()).isEqualTo(property);
             assertThat(violation.description()).isEqualTo(description);
@@ -75,7 +75,7 @@ class SafetyCheckerTest {
         saw(heartbeat(A, C, 2, 0));
         saw(heartbeat(B, C, 2, 0));
 
-        shouldHaveFound(SafetyProperty.ELECTION_SAFETY, "term 2 has two leaders, a and b");
+        assertViolation(SafetyProperty.ELECTION_SAFETY, "term 2 has two leaders, a and b");
         assertThat(violations.get(0).first())
                 .isEqualTo(new Observation(
                         Instant.ofEpochMilli(1_000_000),
@@ -83,7 +83,7 @@ class SafetyCheckerTest {
                         new MemberId(C),
                         MessageType.MsgHeartbeat,
                         2,
-                        "only a leader sends it"));
+                        "sender acts as leader"));
         assertThat(violations.get(0).second().from()).isEqualTo(new MemberId(B));
     }
 
@@ -112,7 +112,7 @@ class SafetyCheckerTest {
         saw(grant(C, A, 2));
         saw(grant(C, B, 2));
 
-        shouldHaveFound(SafetyProperty.SINGLE_VOTE, "member c voted twice in term 2, for a and for b");
+        assertViolation(SafetyProperty.SINGLE_VOTE, "member c voted twice in term 2, for a and for b");
     }
 
     @Test
@@ -120,7 +120,7 @@ class SafetyCheckerTest {
         saw(vote(A, C, 2));
         saw(grant(A, B, 2));
 
-        shouldHaveFound(SafetyProperty.SINGLE_VOTE, "member a voted twice in term 2, for a and for b");
+        assertViolation(SafetyProperty.SINGLE_VOTE, "member a voted twice in term 2, for a and for b");
     }
 
     @Test
@@ -159,7 +159,7 @@ class SafetyCheckerTest {
                 0,
                 entry(1, 2, "x").toBuilder().setType(EntryType.EntryConfChange).build()));
 
-        shouldHaveFound(SafetyProperty.LOG_MATCHING, "entry 1 of term 2 has different contents");
+        assertViolation(SafetyProperty.LOG_MATCHING, "entry 1 of term 2 has different contents");
     }
 
     @Test
@@ -169,7 +169,7 @@ class SafetyCheckerTest {
 
         assertThat(violations)
                 .extracting(SafetyViolation::description)
-                .contains("different entries are before entry 2 of term 4");
+                .contains("logs diverge before entry 2 of term 4");
     }
 
     /** etcd encodes empty entry data as either an absent or an empty field. */
@@ -194,7 +194,7 @@ class SafetyCheckerTest {
         saw(append(A, B, 4, 1, 1, entry(2, 2, "x")));
         saw(append(A, C, 4, 1, 1, entry(2, 4, "y")));
 
-        shouldHaveFound(SafetyProperty.LEADER_APPEND_ONLY, "the leader of term 4 changed entry 2 of its own log");
+        assertViolation(SafetyProperty.LEADER_APPEND_ONLY, "the leader of term 4 changed entry 2 of its own log");
     }
 
     @Test
@@ -213,9 +213,9 @@ class SafetyCheckerTest {
         saw(heartbeat(A, B, 2, 2));
         saw(append(B, C, 3, 1, 1, entry(2, 3, "y")));
 
-        shouldHaveFound(
+        assertViolation(
                 SafetyProperty.LEADER_COMPLETENESS,
-                "entry 2 of term 2 is committed since term 2, and the leader of term 3 has another entry");
+                "entry 2 of term 2 was committed by term 2, but the leader of term 3 has a different entry");
     }
 
     @Test
@@ -305,16 +305,16 @@ class SafetyCheckerTest {
     void shouldFindAForgottenTermWhenTheLogIsFromALaterOne() {
         saw(vote(A, B, 7).setIndex(5).setLogTerm(7));
 
-        shouldHaveFound(
-                SafetyProperty.CURRENT_TERM, "the term of member a went back to 7: its log has an entry of term 7");
+        assertViolation(
+                SafetyProperty.CURRENT_TERM, "member a regressed to term 7: its log contains an entry from term 7");
     }
 
     @Test
     void shouldFindAForgottenTermWhenALeaderSendsEntriesOfALaterOne() {
         saw(append(A, B, 6, 1, 1, entry(2, 7, "x")));
 
-        shouldHaveFound(
-                SafetyProperty.CURRENT_TERM, "the term of member a went back to 6: its log has an entry of term 7");
+        assertViolation(
+                SafetyProperty.CURRENT_TERM, "member a regressed to term 6: its log contains an entry from term 7");
     }
 
     @Test
@@ -378,7 +378,7 @@ class SafetyCheckerTest {
     @Test
     void shouldSayWhatIsExpectedWhenItShallKeepNothing() {
         assertThatThrownBy(() -> new SafetyChecker(0, violations::add))
-                .hasMessage("entries is 0, expected more than 0");
+                .hasMessage("entries must be positive: 0");
     }
 
     private void leadsGroup(long group, long replica) {

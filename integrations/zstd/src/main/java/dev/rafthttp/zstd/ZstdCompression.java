@@ -56,7 +56,7 @@ public final class ZstdCompression implements Compression {
             Native.load();
         } catch (LinkageError e) {
             throw new IllegalStateException(
-                    "the native library of zstd cannot be loaded; -DZstdTempFolder=DIR says where to unpack it: "
+                    "cannot load the zstd native library (set -DZstdTempFolder=DIR to extract it elsewhere): "
                             + e.getMessage(),
                     e);
         }
@@ -106,10 +106,7 @@ public final class ZstdCompression implements Compression {
             try {
                 if (!context.compressByteBufferStream(
                         output, accessible(input), isLast ? EndDirective.END : EndDirective.FLUSH)) {
-                    throw new IOException(bytes + " bytes have grown to more than " + output.position());
-                }
-            } catch (ZstdException e) {
-                throw new IOException(e.getMessage(), e);
+                    throw new IOException("zstd compression of " + bytes + " bytes overflowed the output buffer at " + output.position() + " bytes"); } } catch (ZstdException e) { throw new IOException("zstd compression failed: " + e.getMessage(), e);
             }
         }
 
@@ -136,7 +133,7 @@ public final class ZstdCompression implements Compression {
                     context.decompressByteBufferStream(output, source);
                 } while (source.hasRemaining() && output.hasRemaining());
             } catch (ZstdException e) {
-                throw new IOException(e.getMessage(), e);
+                throw new IOException("zstd decompression failed: " + e.getMessage(), e);
             }
         }
 

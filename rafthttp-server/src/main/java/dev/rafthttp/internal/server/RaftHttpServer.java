@@ -169,9 +169,9 @@ public final class RaftHttpServer implements AutoCloseable {
             return URI.create(connectors.scheme() + "://" + (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":"
                     + connector.getLocalPort());
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot listen at " + where + ": " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot listen on " + where + ": " + e.getMessage(), e);
         } catch (IllegalArgumentException e) {
-            throw new UncheckedIOException(new IOException("cannot listen at " + where, e));
+            throw new UncheckedIOException(new IOException("cannot listen on " + where, e));
         }
     }
 

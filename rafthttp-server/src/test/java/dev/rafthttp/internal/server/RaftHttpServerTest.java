@@ -99,7 +99,7 @@ class RaftHttpServerTest {
 
             assertThatThrownBy(server::bind)
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasMessage("cannot listen at 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
+                    .hasMessage("cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use");
 
             assertThat(server.urls()).isEmpty();
             new ServerSocket(port).close();

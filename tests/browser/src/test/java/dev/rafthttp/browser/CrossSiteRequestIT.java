@@ -103,7 +103,7 @@ class CrossSiteRequestIT {
             browse();
 
             assertThat(reached).isEmpty();
-            assertThat(refusals.texts()).anyMatch(line -> line.contains("is refused with 403"));
+            assertThat(refusals.texts()).anyMatch(line -> line.contains("rejected with status 403"));
         }
     }
 

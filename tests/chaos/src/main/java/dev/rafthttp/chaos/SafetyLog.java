@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  * @param violations the log lines that report a violation
  */
 record SafetyLog(long checkers, List<String> violations) {
-    static final String CHECKED = "Raft's safety is checked";
-    static final String VIOLATED = " is violated: ";
+    static final String CHECKED = "Raft safety checking is enabled";
+    static final String VIOLATED = " violated: ";
 
     SafetyLog {
         violations = List.copyOf(violations);

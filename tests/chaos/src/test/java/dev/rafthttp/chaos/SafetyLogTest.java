@@ -16,7 +16,7 @@ class SafetyLogTest {
     @Test
     void shouldParseViolationsAndCheckerCount() throws IOException {
         String begin = "2026-12-24T03:30:00Z INFO " + SafetyLog.CHECKED + " in the messages that pass\n";
-        String violation = "relay-b_1 | 2026-12-24T03:30:01Z ERROR single-vote is violated: member 1 voted twice\n";
+        String violation = "relay-b_1 | 2026-12-24T03:30:01Z ERROR single-vote violated: member 1 voted twice\n";
         Path log = directory.resolve("log");
 
         Files.writeString(log, "relay-a_1 | " + begin + "relay-b_1 | " + begin + "etcd-a_1 | elected\n" + violation);

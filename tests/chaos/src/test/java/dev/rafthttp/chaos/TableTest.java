@@ -66,13 +66,13 @@ class TableTest {
         table.add(Kind.KV, new SafetyLog(3, List.of()));
         assertThat(table.isSuccessful()).isTrue();
 
-        table.add(Kind.ETCD, new SafetyLog(3, List.of("relay-a: single-vote is violated: …")));
+        table.add(Kind.ETCD, new SafetyLog(3, List.of("relay-a: single-vote violated: …")));
 
         assertThat(table.isSuccessful()).isFalse();
         assertThat(printed())
                 .contains("kv: 0 Raft safety violations")
                 .contains("etcd: 1 Raft safety violations")
-                .contains("PROBLEM: etcd: relay-a: single-vote is violated: …");
+                .contains("PROBLEM: etcd: relay-a: single-vote violated: …");
     }
 
     @Test

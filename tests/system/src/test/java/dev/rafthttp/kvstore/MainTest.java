@@ -151,7 +151,7 @@ class MainTest {
 
             assertThat(text(err)).contains("kvstore node: member " + member + " was removed from its cluster: no more");
             assertThat(log.texts())
-                    .containsExactly("member " + member + " has been removed from its cluster and stops: no more");
+                    .containsExactly("member " + member + " was removed from the cluster; stopping: no more");
             assertThat(log.all())
                     .allSatisfy(line -> assertThat(line.getThrowableProxy()).isNull());
         }

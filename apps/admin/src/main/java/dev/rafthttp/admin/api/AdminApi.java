@@ -46,9 +46,9 @@ public final class AdminApi implements AutoCloseable {
         /**
          * Returns the response body for {@code GET /v1/status}.
          *
-         * @param refused the number of rejected API requests, by HTTP status
+         * @param rejected the number of rejected API requests, by HTTP status
          */
-        Object status(Map<Integer, Long> refused);
+        Object status(Map<Integer, Long> rejected);
 
         /** Returns the metrics to export in addition to those of the {@link Instruments}. */
         List<Collector> metrics();
@@ -71,7 +71,7 @@ public final class AdminApi implements AutoCloseable {
      *
      * @param version the etcd version to advertise
      * @param endpoints handles the paths that are specific to the sidecar or relay
-     * @param around decorates the root handler
+     * @param decorator decorates the root handler
      */
     public AdminApi(
             ApiSettings settings,
@@ -79,7 +79,7 @@ public final class AdminApi implements AutoCloseable {
             Subject subject,
             ServerVersion version,
             Handler endpoints,
-            UnaryOperator<Handler> around,
+            UnaryOperator<Handler> decorator,
             ServiceThreads threads) {
         this.instruments = instruments;
         this.subject = subject;
@@ -94,7 +94,7 @@ public final class AdminApi implements AutoCloseable {
                 settings.listen(),
                 settings.token(),
                 settings.tls(),
-                around.apply(all),
+                decorator.apply(all),
                 ApiSettings.MAX_CONNECTIONS,
                 threads);
     }

@@ -38,17 +38,17 @@ public record Instruments(
     /**
      * Creates the instruments with an additional message observer.
      *
-     * @param watch receives every message before the tap's readers; must not block
+     * @param observer receives every message before the tap's readers; must not block
      */
-    public static Instruments of(Experiment experiment, Optional<MemberId> self, Consumer<RoutedMessage> watch) {
+    public static Instruments of(Experiment experiment, Optional<MemberId> self, Consumer<RoutedMessage> observer) {
         EventLog events = new EventLog();
         SafetyWatch safety = new SafetyWatch(experiment, events);
         return new Instruments(
                 events,
                 safety,
-                new Tap(watch.andThen(safety::saw)),
+                new Tap(observer.andThen(safety::observe)),
                 new RaftObserver(self),
                 new PrometheusMetrics(),
-                experiment.makesFaults() ? Optional.of(new FaultInjector()) : Optional.empty());
+                experiment.injectsFaults() ? Optional.of(new FaultInjector()) : Optional.empty());
     }
 }

@@ -46,7 +46,7 @@ public final class Durations {
             part.region(part.end(), unsigned.length());
         } while (part.regionStart() < unsigned.length());
         if (nanos.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-            throw new IllegalArgumentException("expected at most 2562047h");
+            throw new IllegalArgumentException("duration exceeds the maximum of 2562047h");
         }
         return Duration.ofNanos(nanos.longValue());
     }

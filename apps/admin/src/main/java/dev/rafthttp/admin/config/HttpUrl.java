@@ -14,7 +14,7 @@ public final class HttpUrl {
     public static final String EXPECTED = expected("http");
 
     /** The peer URL syntax, for error messages. */
-    public static final String EXPECTED_OF_PEER = "http(s)://HOST:PORT";
+    public static final String PEER_SYNTAX = "http(s)://HOST:PORT";
 
     private HttpUrl() {}
 
@@ -35,7 +35,7 @@ public final class HttpUrl {
     public static URI parse(String text, String scheme) {
         URI url = parsePeer(text);
         if (!url.getScheme().equals(scheme)) {
-            throw new IllegalArgumentException("its scheme is not " + scheme);
+            throw new IllegalArgumentException("the scheme must be " + scheme);
         }
         return url;
     }
@@ -53,7 +53,7 @@ public final class HttpUrl {
     public static URI parsePeer(String text) {
         if (!text.contains("://")) {
             // URI would parse the host in "host:port" as a scheme and report a misleading error.
-            throw new IllegalArgumentException("its scheme is neither http nor https");
+            throw new IllegalArgumentException("the scheme must be http or https");
         }
         URI url;
         try {

@@ -47,13 +47,13 @@ public final class LocalAddresses {
 
     private static boolean reaches(InetAddress address, InetAddress listening) {
         if (listening.isAnyLocalAddress()) {
-            return isOfThisMachine(address);
+            return isLocal(address);
         }
         // The OS routes connections to 0.0.0.0 to the loopback interface.
         return address.equals(listening) || (address.isAnyLocalAddress() && listening.isLoopbackAddress());
     }
 
-    private static boolean isOfThisMachine(InetAddress address) {
+    private static boolean isLocal(InetAddress address) {
         try {
             return address.isAnyLocalAddress()
                     || address.isLoopbackAddress()

@@ -36,7 +36,7 @@ public final class LoopbackUrls {
             }
         }
         if (free.size() < count) {
-            throw new IllegalStateException("no " + count + " free ports from " + FIRST + " on");
+            throw new IllegalStateException("cannot find " + count + " free ports in the range " + FIRST + "-" + (FIRST + COUNT - 1));
         }
         return free;
     }
@@ -56,7 +56,7 @@ public final class LoopbackUrls {
                     Socket closedFirst = listener.accept()) {
                 return closedFirst.isConnected() && client.isConnected();
             }
-        } catch (IOException taken) {
+        } catch (IOException inUse) {
             return false;
         }
     }

@@ -15,7 +15,7 @@ public final class Version {
         try (InputStream file = Objects.requireNonNull(Version.class.getResourceAsStream("version.txt"))) {
             return new String(file.readAllBytes(), StandardCharsets.UTF_8).strip();
         } catch (IOException e) {
-            throw new UncheckedIOException("version.txt of the jar cannot be read", e);
+            throw new UncheckedIOException("cannot read the version.txt resource", e);
         }
     }
 }

@@ -30,7 +30,7 @@ public final class Diagnosis {
     private final Map<Kind, List<String>> found = new EnumMap<>(Kind.class);
 
     /** Members already reported as unreachable or unroutable. Problems with their links are suppressed. */
-    private final Set<MemberId> lost = new HashSet<>();
+    private final Set<MemberId> unavailable = new HashSet<>();
 
     /** Problem kinds, most urgent first. */
     private enum Kind {
@@ -76,7 +76,7 @@ public final class Diagnosis {
     public void snapshotFailing(MemberId peer, long group, int failures, String cause) {
         add(
                 Kind.SNAPSHOT_FAILING,
-                "The snapshot" + MessageText.ofGroup(group) + " to " + name(peer) + " has failed " + failures
+                "Snapshot" + MessageText.ofGroup(group) + " to " + name(peer) + " failed " + failures
                         + " times: " + cause);
     }
 
@@ -93,7 +93,7 @@ public final class Diagnosis {
 
     /** Records that the relay has no route to a cluster member. */
     public void unrouted(MemberId member, String name, String reason) {
-        lost.add(member);
+        unavailable.add(member);
         add(Kind.UNROUTED, (name.isEmpty() ? member : name) + " cannot be routed: " + reason);
     }
 
@@ -131,13 +131,13 @@ public final class Diagnosis {
 
     private void checkMembers(RaftStatus raft) {
         for (MemberId member : raft.unreachable()) {
-            if (lost.add(member)) {
+            if (unavailable.add(member)) {
                 add(Kind.UNREACHABLE, name(member) + " is unreachable");
             }
         }
         for (RaftStatus.Follower follower : raft.followers()) {
-            if (raft.leader().isPresent() && !follower.responding() && !lost.contains(follower.member())) {
-                add(Kind.UNRESPONSIVE, name(follower.member()) + " does not respond");
+            if (raft.leader().isPresent() && !follower.responding() && !unavailable.contains(follower.member())) {
+                add(Kind.UNRESPONSIVE, name(follower.member()) + " is not responding");
             }
         }
     }
@@ -161,7 +161,7 @@ public final class Diagnosis {
     }
 
     private void checkLink(MemberId from, PeerStatus peer) {
-        if (peer.remote() || lost.contains(from) || lost.contains(peer.id())) {
+        if (peer.remote() || unavailable.contains(from) || unavailable.contains(peer.id())) {
             return;
         }
         String link = "from " + name(from) + " to " + name(peer.id());
@@ -180,8 +180,7 @@ public final class Diagnosis {
                 .filter(limits -> Math.abs(limits.local() - limits.peer()) > limits.local() / 10)
                 .ifPresent(limits -> add(
                         Kind.LIMITS_DIFFER,
-                        name(from) + " accepts messages of up to " + limits.local() + " bytes, and " + name(peer.id())
-                                + " of up to " + limits.peer() + ": set the same --max-message-bytes on both"));
+                        "Message size limits differ between " + name(from) + " (" + limits.local() + " bytes) and " + name(peer.id()) + " (" + limits.peer() + " bytes)" + ": set the same --max-message-bytes on both"));
     }
 
     private void add(Kind kind, String message) {

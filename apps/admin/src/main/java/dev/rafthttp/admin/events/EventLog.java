@@ -56,7 +56,7 @@ public final class EventLog {
             return new Position(number + 1, isCounted ? counted + 1 : counted);
         }
 
-        boolean isBehind(Position other) {
+        boolean isAfter(Position other) {
             return number > other.number;
         }
     }
@@ -93,7 +93,7 @@ public final class EventLog {
     public final class Buffer {
         private final boolean newestOnly;
         private final int capacity;
-        private final LinkedHashMap<Object, Event> kept = new LinkedHashMap<>();
+        private final LinkedHashMap<Object, Event> retained = new LinkedHashMap<>();
 
         private Buffer(boolean newestOnly, int capacity) {
             this.newestOnly = newestOnly;
@@ -126,33 +126,33 @@ public final class EventLog {
         /** Removes the event for a subject. */
         public void forget(String subject) {
             synchronized (EventLog.this) {
-                kept.remove(subject);
+                retained.remove(subject);
             }
         }
 
         private void keep(String subject, Event event) {
             Object key = newestOnly ? subject : event.at();
             // Remove first: put() would keep the old entry's position in the insertion order.
-            kept.remove(key);
-            kept.put(key, event);
-            if (kept.size() > capacity) {
-                kept.remove(kept.keySet().iterator().next());
+            retained.remove(key);
+            retained.put(key, event);
+            if (retained.size() > capacity) {
+                retained.remove(retained.keySet().iterator().next());
             }
         }
     }
 
     /** Creates a buffer that retains the last {@value #CAPACITY} events. */
-    public Buffer keepingAll() {
-        return keepingAll(CAPACITY);
+    public Buffer newBuffer() {
+        return newBuffer(CAPACITY);
     }
 
     /** Creates a buffer that retains the last {@code capacity} events. */
-    public Buffer keepingAll(int capacity) {
+    public Buffer newBuffer(int capacity) {
         return buffer(false, capacity);
     }
 
     /** Creates a buffer that retains the latest event per subject, for up to {@value #CAPACITY} subjects. */
-    public Buffer keepingNewest() {
+    public Buffer newLatestOnlyBuffer() {
         return buffer(true, CAPACITY);
     }
 
@@ -180,12 +180,12 @@ public final class EventLog {
 
     /** Announces that the process will shut down within the grace period. */
     public void draining(Duration grace) {
-        keepingAll(1).announce("draining", new Draining(grace.toMillis() / 1000.0));
+        newBuffer(1).announce("draining", new Draining(grace.toMillis() / 1000.0));
     }
 
     /** Sets the listener to run after each event is added. It runs on the adding thread and must not block. */
-    void listener(Runnable told) {
-        listener = told;
+    void listener(Runnable newListener) {
+        listener = newListener;
     }
 
     /** Returns the position after the latest event. */
@@ -195,17 +195,17 @@ public final class EventLog {
 
     /** Returns the retained events after a position, and the number of evicted ones. */
     public synchronized Page after(Position seen) {
-        List<Event> some = new ArrayList<>();
-        if (end.isBehind(seen)) {
+        List<Event> unread = new ArrayList<>();
+        if (end.isAfter(seen)) {
             for (Buffer buffer : buffers) {
-                buffer.kept.values().stream()
-                        .filter(event -> event.at().isBehind(seen))
-                        .forEach(some::add);
+                buffer.retained.values().stream()
+                        .filter(event -> event.at().isAfter(seen))
+                        .forEach(unread::add);
             }
-            some.sort(Comparator.comparingLong(event -> event.at().number()));
+            unread.sort(Comparator.comparingLong(event -> event.at().number()));
         }
-        long kept = some.stream().filter(Event::isCounted).count();
-        return new Page(end.counted() - seen.counted() - kept, some, end);
+        long retained = unread.stream().filter(Event::isCounted).count();
+        return new Page(end.counted() - seen.counted() - retained, unread, end);
     }
 
     /** Returns the events to replay to each new reader. */
@@ -246,7 +246,7 @@ public final class EventLog {
         Matcher id = ID.matcher(lastId);
         if (!id.matches()) {
             throw new IllegalArgumentException(
-                    "Last-Event-ID " + lastId + ": expected the id of an event, as in " + id(end()));
+                    "invalid Last-Event-ID " + lastId + ": expected an event ID such as " + id(end()));
         }
         if (!id.group(1).equals(run)) {
             return new EventPages(this, Position.START, Optional.of(id.group(1)));

@@ -12,7 +12,7 @@ public final class EventPages implements PagedResponse.Pages {
     private final EventLog log;
     private final Optional<String> previousRun;
     private EventLog.Position seen;
-    private boolean begun;
+    private boolean started;
 
     /** @param previousRun the run of the reader's last event, if it differs from the current run */
     EventPages(EventLog log, EventLog.Position seen, Optional<String> previousRun) {
@@ -24,25 +24,25 @@ public final class EventPages implements PagedResponse.Pages {
     @Override
     public byte[] next() {
         StringBuilder page = new StringBuilder();
-        if (!begun) {
-            begun = true;
+        if (!started) {
+            started = true;
             begin(page);
         }
-        EventLog.Page news = log.after(seen);
-        if (news.missed() > 0) {
-            append(page, seen, "missed", "{\"events\":" + news.missed() + "}");
+        EventLog.Page unread = log.after(seen);
+        if (unread.missed() > 0) {
+            append(page, seen, "missed", "{\"events\":" + unread.missed() + "}");
         }
-        for (EventLog.Event event : news.events()) {
+        for (EventLog.Event event : unread.events()) {
             append(page, event.at(), event.kind(), event.data());
         }
-        seen = news.end();
+        seen = unread.end();
         return page.toString().getBytes(StandardCharsets.UTF_8);
     }
 
     private void begin(StringBuilder page) {
         append(page, seen, "run", log.runData(previousRun));
         log.announced().stream()
-                .filter(event -> !event.at().isBehind(seen))
+                .filter(event -> !event.at().isAfter(seen))
                 .forEach(event -> append(page, seen, event.kind(), event.data()));
     }
 

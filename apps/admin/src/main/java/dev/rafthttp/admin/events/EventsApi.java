@@ -37,7 +37,7 @@ public final class EventsApi {
             Json.error(response, callback, HttpStatus.BAD_REQUEST_400, e.getMessage());
             return;
         }
-        if (!Json.begins(request, response, callback, CONTENT_TYPE)) {
+        if (!Json.startStream(request, response, callback, CONTENT_TYPE)) {
             return;
         }
         PagedResponse reader = new PagedResponse(

@@ -15,19 +15,19 @@ final class ActiveRule {
     private final FaultRule rule;
     private final long seed;
     private final int number;
-    private final Map<Direction, OneDirection> directions = new ConcurrentHashMap<>();
+    private final Map<Direction, DirectionState> directions = new ConcurrentHashMap<>();
     private final LongAdder matched = new LongAdder();
     private final AtomicLong applied = new AtomicLong();
     private final LongAdder overflowed = new LongAdder();
 
-    private static final class OneDirection {
+    private static final class DirectionState {
         /** Each direction has its own generator, so a seed is reproducible regardless of interleaving. */
         private final SplittableRandom random;
 
         /** Earliest time at which the throttle allows the next message. Guarded by this. */
         private long freeNanos = System.nanoTime();
 
-        OneDirection(long seed) {
+        DirectionState(long seed) {
             random = new SplittableRandom(seed);
         }
 
@@ -52,14 +52,14 @@ final class ActiveRule {
         return rule;
     }
 
-    private OneDirection of(RoutedMessage message) {
+    private DirectionState of(RoutedMessage message) {
         return directions.computeIfAbsent(
-                Direction.of(message), key -> new OneDirection(Objects.hash(seed, number, key.from(), key.to())));
+                Direction.of(message), key -> new DirectionState(Objects.hash(seed, number, key.from(), key.to())));
     }
 
     /** Returns whether to apply the fault to a message, and updates the counters. */
-    boolean hit(RoutedMessage message, String type, Lane lane) {
-        if (!rule.isFor(message, type, lane)) {
+    boolean fires(RoutedMessage message, String type, Lane lane) {
+        if (!rule.matches(message, type, lane)) {
             return false;
         }
         matched.increment();

@@ -33,10 +33,10 @@ final class DelayedMessages implements AutoCloseable {
     /**
      * Schedules a message to be sent after a delay.
      *
-     * @param later sends the message, which counts against the limits until the returned stage completes
+     * @param sender sends the message, which counts against the limits until the returned stage completes
      * @return false if the queue is full or closed
      */
-    boolean keep(Message message, long nanos, Supplier<CompletionStage<Void>> later) {
+    boolean offer(Message message, long nanos, Supplier<CompletionStage<Void>> sender) {
         long size = DecodedSize.heapBytes(message);
         long number = messages.incrementAndGet();
         if (bytes.addAndGet(size) > MAX_BYTES || number > MAX_MESSAGES) {
@@ -44,7 +44,7 @@ final class DelayedMessages implements AutoCloseable {
             return false;
         }
         try {
-            timer.schedule(() -> send(size, later), nanos, TimeUnit.NANOSECONDS);
+            timer.schedule(() -> send(size, sender), nanos, TimeUnit.NANOSECONDS);
             return true;
         } catch (RejectedExecutionException closed) {
             release(size);
@@ -52,12 +52,12 @@ final class DelayedMessages implements AutoCloseable {
         }
     }
 
-    private void send(long size, Supplier<CompletionStage<Void>> later) {
+    private void send(long size, Supplier<CompletionStage<Void>> sender) {
         try {
-            var ignored = later.get().whenComplete((sent, failure) -> release(size));
+            var ignored = sender.get().whenComplete((sent, failure) -> release(size));
         } catch (RuntimeException | Error e) {
             release(size);
-            LOG.error("a delayed message could not be sent", e);
+            LOG.error("failed to send a delayed message", e);
         }
     }
 

@@ -113,7 +113,7 @@ public final class FaultInjector implements AutoCloseable {
         }
         String type = MessageText.type(routed.message());
         for (ActiveRule rule : rules) {
-            if (rule.hit(routed, type, lane)) {
+            if (rule.fires(routed, type, lane)) {
                 return Optional.of(apply(rule, routed, path));
             }
         }
@@ -125,11 +125,11 @@ public final class FaultInjector implements AutoCloseable {
      *
      * @param path notified if the snapshot is dropped
      */
-    public boolean loses(RoutedMessage snapshot, MessagePath path) {
+    public boolean dropsSnapshot(RoutedMessage snapshot, MessagePath path) {
         String type = MessageText.type(snapshot.message());
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
-            if ((action == FaultAction.DROP || action == FaultAction.CUT) && rule.hit(snapshot, type, Lane.PIPELINE)) {
+            if ((action == FaultAction.DROP || action == FaultAction.CUT) && rule.fires(snapshot, type, Lane.PIPELINE)) {
                 path.dropped(snapshot.message(), LOST);
                 return true;
             }
@@ -149,7 +149,7 @@ public final class FaultInjector implements AutoCloseable {
                 return send(routed, path);
             }
             case DELAY -> {
-                if (!delayed.keep(routed.message(), rule.delayNanos(routed), () -> send(routed, path))) {
+                if (!delayed.offer(routed.message(), rule.delayNanos(routed), () -> send(routed, path))) {
                     overflow(rule, routed, path);
                 }
             }
@@ -170,16 +170,16 @@ public final class FaultInjector implements AutoCloseable {
 
     private CompletionStage<Void> reorder(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         Sequence sequence = Sequence.of(routed);
-        Waiting one = new Waiting(routed, path);
-        if (waiting.putIfAbsent(sequence, one) != null) {
+        Waiting held = new Waiting(routed, path);
+        if (waiting.putIfAbsent(sequence, held) != null) {
             // Another message is already held, so this one overtakes it.
             return send(routed, path);
         }
-        boolean isKept = delayed.keep(
+        boolean queued = delayed.offer(
                 routed.message(),
                 rule.delayNanos(routed),
-                () -> waiting.remove(sequence, one) ? path.send(routed.message()) : RaftCallback.ACCEPTED);
-        if (!isKept && waiting.remove(sequence, one)) {
+                () -> waiting.remove(sequence, held) ? path.send(routed.message()) : RaftCallback.ACCEPTED);
+        if (!queued && waiting.remove(sequence, held)) {
             overflow(rule, routed, path);
         }
         return RaftCallback.ACCEPTED;
@@ -187,12 +187,12 @@ public final class FaultInjector implements AutoCloseable {
 
     private CompletionStage<Void> throttle(ActiveRule rule, RoutedMessage routed, MessagePath path) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
-        boolean isKept = delayed.keep(routed.message(), rule.throttleNanos(routed), () -> {
+        boolean queued = delayed.offer(routed.message(), rule.throttleNanos(routed), () -> {
             // Complete before sending, so that a failed send cannot stall the stream forever.
             var ignored = sent.complete(null);
             return send(routed, path);
         });
-        if (!isKept) {
+        if (!queued) {
             overflow(rule, routed, path);
             return RaftCallback.ACCEPTED;
         }

@@ -46,7 +46,7 @@ record FaultPlan(long seed, List<FaultRule> rules) {
      */
     static FaultPlan parse(JsonObject json, Function<String, Optional<MemberId>> names) {
         JsonFields plan = new JsonFields(json).only("rules", "seed");
-        long seed = plan.optional("seed", "a whole number", Long::parseLong).orElse(0L);
+        long seed = plan.optional("seed", "an integer", Long::parseLong).orElse(0L);
         JsonArray list = plan.field(
                         "rules",
                         "a list of at most " + MAX_RULES + " rules",
@@ -79,9 +79,9 @@ record FaultPlan(long seed, List<FaultRule> rules) {
             rule.reject("action", labels(FaultAction.values(), FaultAction::label));
         }
         return new FaultRule(
-                rule.optional("from", "a member's name or ID", member),
-                rule.optional("to", "a member's name or ID", member),
-                rule.optional("group", "a group's ID", RoutedMessage::parseGroup),
+                rule.optional("from", "a member name or ID", member),
+                rule.optional("to", "a member name or ID", member),
+                rule.optional("group", "a group ID", RoutedMessage::parseGroup),
                 types(rule),
                 choice(rule, "lane", Lane.values(), Lane::label),
                 rule.optional("probability", "a number from 0 to 1", checked(Double::valueOf, p -> p >= 0 && p <= 1))
@@ -99,19 +99,19 @@ record FaultPlan(long seed, List<FaultRule> rules) {
         }
         return new LinkedHashSet<>(rule.oneOrList(
                 "types",
-                "message types of raftpb, such as MsgApp",
+                "raftpb message types such as MsgApp",
                 checked(name -> name, name -> MessageType.getDescriptor().findValueByName(name) != null)));
     }
 
     private static Optional<Duration> duration(JsonFields rule, String name) {
         return rule.optional(
                 name,
-                "a duration above 0 and up to 1h, such as 200ms",
+                "a positive duration of at most 1h, such as 200ms",
                 checked(Durations::parse, time -> !time.isZero() && time.compareTo(MAX_DELAY) <= 0));
     }
 
     private static Optional<Long> positive(JsonFields rule, String name) {
-        return rule.optional(name, "a whole number from 1", checked(Long::valueOf, number -> number > 0));
+        return rule.optional(name, "a positive integer", checked(Long::valueOf, number -> number > 0));
     }
 
     private static <T> Optional<T> choice(JsonFields rule, String name, T[] all, Function<T, String> label) {

@@ -34,11 +34,11 @@ record FaultRule(
         long bytesPerSecond,
         long limit) {
 
-    boolean isFor(RoutedMessage message, String type, Lane arrived) {
+    boolean matches(RoutedMessage message, String type, Lane inboundLane) {
         return (from.isEmpty() || from.get().value() == message.from())
                 && (to.isEmpty() || to.get().value() == message.to())
                 && (group.isEmpty() || group.get() == message.group())
                 && (types.isEmpty() || types.contains(type))
-                && (lane.isEmpty() || lane.get() == arrived);
+                && (lane.isEmpty() || lane.get() == inboundLane);
     }
 }

@@ -39,7 +39,7 @@ public final class FaultsApi {
                     response,
                     callback,
                     HttpStatus.FORBIDDEN_403,
-                    Json.errorOf("no faults are made: expected a start with " + Experiment.ENABLE_FAULTS));
+                    Json.errorOf("fault injection is disabled; restart with " + Experiment.ENABLE_FAULTS));
             return;
         }
         FaultInjector injector = faults.get();

@@ -30,7 +30,7 @@ record RuleDocument(
         long overflowed) {
 
     static RuleDocument of(FaultRule rule, long matched, long applied, long overflowed) {
-        boolean isLater = rule.action() == FaultAction.DELAY || rule.action() == FaultAction.REORDER;
+        boolean hasDelay = rule.action() == FaultAction.DELAY || rule.action() == FaultAction.REORDER;
         return new RuleDocument(
                 rule.from(),
                 rule.to(),
@@ -39,10 +39,10 @@ record RuleDocument(
                 rule.lane(),
                 rule.probability(),
                 rule.action().label(),
-                Optional.of(rule.delay()).filter(any -> isLater).map(RuleDocument::text),
+                Optional.of(rule.delay()).filter(any -> hasDelay).map(RuleDocument::text),
                 Optional.of(rule.jitter()).filter(time -> !time.isZero()).map(RuleDocument::text),
                 Optional.of(rule.bytesPerSecond()).filter(any -> rule.action() == FaultAction.THROTTLE),
-                Optional.of(rule.limit()).filter(most -> most < Long.MAX_VALUE),
+                Optional.of(rule.limit()).filter(limit -> limit < Long.MAX_VALUE),
                 matched,
                 applied,
                 overflowed);

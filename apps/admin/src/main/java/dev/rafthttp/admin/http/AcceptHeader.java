@@ -18,7 +18,7 @@ public final class AcceptHeader {
     /** Media range specificity, in ascending order: full wildcard, subtype wildcard, exact match. */
     private static final int ANY = 1;
 
-    private static final int OF_KIND = 2;
+    private static final int ANY_SUBTYPE = 2;
     private static final int EXACT = 3;
 
     private AcceptHeader() {}
@@ -28,7 +28,7 @@ public final class AcceptHeader {
         Optional<String> type = of(request, offered);
         if (type.isEmpty()) {
             String accept = request.getHeaders().get(HttpHeader.ACCEPT);
-            String error = "Accept " + accept + ": expected " + String.join(" or ", offered);
+            String error = "unsupported Accept header \"" + accept + "\"; supported types: " + String.join(", ", offered);
             Json.error(response, callback, HttpStatus.NOT_ACCEPTABLE_406, error);
         }
         return type;
@@ -42,7 +42,7 @@ public final class AcceptHeader {
         List<String> ranges;
         try {
             ranges = request.getHeaders().getCSV(HttpHeader.ACCEPT, false);
-        } catch (IllegalArgumentException noList) {
+        } catch (IllegalArgumentException malformed) {
             return Optional.empty();
         }
         if (ranges.isEmpty()) {
@@ -62,14 +62,14 @@ public final class AcceptHeader {
 
     /** Returns the quality value of the most specific matching range, or 0 if none matches. */
     private static double quality(String type, List<String> ranges) {
-        String kind = type.substring(0, type.indexOf('/')) + "/*";
-        int most = 0;
+        String wildcard = type.substring(0, type.indexOf('/')) + "/*";
+        int highest = 0;
         double quality = 0;
         for (String range : ranges) {
             String lower = range.toLowerCase(Locale.ROOT);
-            int says = says(lower.split(";", 2)[0].strip(), type, kind);
-            if (says > most) {
-                most = says;
+            int specificity = specificity(lower.split(";", 2)[0].strip(), type, wildcard);
+            if (specificity > highest) {
+                highest = specificity;
                 Matcher given = QUALITY.matcher(lower);
                 quality = given.find() ? Double.parseDouble(given.group(1)) : 1;
             }
@@ -77,12 +77,12 @@ public final class AcceptHeader {
         return quality;
     }
 
-    private static int says(String range, String type, String kind) {
+    private static int specificity(String range, String type, String wildcard) {
         if (range.equals(type)) {
             return EXACT;
         }
-        if (range.equals(kind)) {
-            return OF_KIND;
+        if (range.equals(wildcard)) {
+            return ANY_SUBTYPE;
         }
         return range.equals("*/*") ? ANY : 0;
     }

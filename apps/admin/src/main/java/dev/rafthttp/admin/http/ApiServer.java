@@ -34,7 +34,7 @@ public final class ApiServer implements AutoCloseable {
      * Maximum path length of a Unix socket's parent directory. The socket is first bound there as {@code .xyz/s} and
      * then renamed.
      */
-    public static final int MAX_UNIX_FOLDER_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
+    public static final int MAX_UNIX_DIRECTORY_BYTES = SidecarAddress.MAX_UNIX_PATH_BYTES - "/.xyz/s".length();
 
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
 
@@ -51,10 +51,10 @@ public final class ApiServer implements AutoCloseable {
     private static final int SEND_BUFFER_BYTES = 256 << 10;
 
     /** How long {@link #close} waits for clients that are still sending a request body after receiving the response. */
-    private static final Duration LAST_BYTES = Duration.ofSeconds(1);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private final URI listen;
-    private final Duration lastBytes;
+    private final Duration closeTimeout;
     private final Server jetty;
     private final GracefulHandler requests;
     private final EventLoopConnector connector;
@@ -84,15 +84,15 @@ public final class ApiServer implements AutoCloseable {
             Handler api,
             int connections,
             ServiceThreads threads) {
-        this(listen, api, users -> guarded(listen, token, users), LAST_BYTES, tls, connections, threads);
-        token.map(ApiToken::new).ifPresent(ApiToken::warnIfOthersMayUseItsFile);
+        this(listen, api, protectedApi -> guarded(listen, token, protectedApi), CLOSE_TIMEOUT, tls, connections, threads);
+        token.map(ApiToken::new).ifPresent(ApiToken::warnIfFileIsInsecure);
     }
 
-    private static Handler guarded(URI listen, Optional<TokenFile> token, Handler users) {
+    private static Handler guarded(URI listen, Optional<TokenFile> token, Handler protectedApi) {
         Handler api = new DashboardFiles(
                 token.isPresent(),
-                token.<Handler>map(needed -> new TokenGuard(new ApiToken(needed), users))
-                        .orElse(users));
+                token.<Handler>map(needed -> new TokenGuard(new ApiToken(needed), protectedApi))
+                        .orElse(protectedApi));
         if (isUnix(listen)) {
             return WebGuard.atSocket(api);
         }
@@ -103,13 +103,13 @@ public final class ApiServer implements AutoCloseable {
         return SidecarAddress.UNIX.equals(listen.getScheme());
     }
 
-    /** @param lastBytes how long {@link #close} waits for in-flight requests */
-    public ApiServer(URI listen, Handler api, Duration lastBytes) {
+    /** @param closeTimeout how long {@link #close} waits for in-flight requests */
+    public ApiServer(URI listen, Handler api, Duration closeTimeout) {
         this(
                 listen,
                 api,
                 UnaryOperator.identity(),
-                lastBytes,
+                closeTimeout,
                 Optional.empty(),
                 ApiSettings.MAX_CONNECTIONS,
                 ServiceThreads.named("api"));
@@ -119,12 +119,12 @@ public final class ApiServer implements AutoCloseable {
             URI listen,
             Handler api,
             UnaryOperator<Handler> guards,
-            Duration lastBytes,
+            Duration closeTimeout,
             Optional<PeerTls> tls,
             int connections,
             ServiceThreads threads) {
         this.listen = listen;
-        this.lastBytes = lastBytes;
+        this.closeTimeout = closeTimeout;
         jetty = new Server(threads.pool());
         jetty.setErrorHandler(new JsonErrors());
         ConnectionQuota quota = new ConnectionQuota(connections, api);
@@ -149,9 +149,9 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /** Returns whether the directory exists and its path is short enough for a {@link UnixSocketFile}. */
-    public static boolean takesSocket(Path folder) {
-        return Files.isDirectory(folder)
-                && folder.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_UNIX_FOLDER_BYTES;
+    public static boolean canHoldSocket(Path directory) {
+        return Files.isDirectory(directory)
+                && directory.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_UNIX_DIRECTORY_BYTES;
     }
 
     /**
@@ -185,7 +185,7 @@ public final class ApiServer implements AutoCloseable {
         try {
             jetty.start();
         } catch (Exception e) {
-            throw new IllegalStateException("the API cannot be started", e);
+            throw new IllegalStateException("failed to start the API server", e);
         }
     }
 
@@ -199,7 +199,7 @@ public final class ApiServer implements AutoCloseable {
         try {
             jetty.stop();
         } catch (Exception e) {
-            LOG.warn("the API did not stop cleanly", e);
+            LOG.warn("API server did not stop cleanly", e);
         }
         connector.unbind();
         socketFile.ifPresent(UnixSocketFile::delete);
@@ -210,11 +210,11 @@ public final class ApiServer implements AutoCloseable {
             return;
         }
         try {
-            requests.shutdown().get(lastBytes.toMillis(), TimeUnit.MILLISECONDS);
+            requests.shutdown().get(closeTimeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            LOG.info("{} requests have not ended within {} and are cut", requests.getCurrentRequestCount(), lastBytes);
+            LOG.info("aborting {} API requests still in flight after {} ms", requests.getCurrentRequestCount(), closeTimeout.toMillis());
         } catch (ExecutionException e) {
-            LOG.warn("the API's requests did not end cleanly", e);
+            LOG.warn("failed to drain API requests", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

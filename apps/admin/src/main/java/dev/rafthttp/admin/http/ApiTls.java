@@ -47,13 +47,13 @@ final class ApiTls extends SslContextFactory.Server implements SslHandshakeListe
         try {
             reload(same -> same.setSslContext(context));
         } catch (Exception e) {
-            throw new IllegalStateException("the API cannot use the certificate in " + files.certFile(), e);
+            throw new IllegalStateException("cannot load the API certificate " + files.certFile(), e);
         }
     }
 
     @Override
     public void handshakeFailed(Event event, Throwable failure) {
-        log.warn("a TLS handshake with a client of the API failed: {}", Failures.brief(failure));
+        log.warn("TLS handshake with an API client failed: {}", Failures.brief(failure));
     }
 
     @Override

@@ -24,7 +24,7 @@ final class ApiToken {
      * Permissions that would let other users read or replace the token. Group read access is allowed because Kubernetes
      * mounts secrets that way.
      */
-    private static final Set<PosixFilePermission> TOO_WIDE =
+    private static final Set<PosixFilePermission> INSECURE_PERMISSIONS =
             Set.of(PosixFilePermission.GROUP_WRITE, PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE);
 
     private final TokenFile token;
@@ -37,26 +37,26 @@ final class ApiToken {
      * Logs a warning if the token file is world-readable, or writable by anyone but its owner. Follows symbolic links,
      * and skips file systems without POSIX permissions.
      */
-    void warnIfOthersMayUseItsFile() {
+    void warnIfFileIsInsecure() {
         Path file = token.path();
         try {
             Set<PosixFilePermission> mode = Files.getPosixFilePermissions(file);
-            if (!Collections.disjoint(mode, TOO_WIDE)) {
+            if (!Collections.disjoint(mode, INSECURE_PERMISSIONS)) {
                 LOG.warn(
-                        "the file with the token, {}, has mode {}, so other users of this machine can use the API;"
-                                + " chmod 600 makes it private",
+                        "token file {} has mode {}, which lets other local users access the API;"
+                                + " restrict it with chmod 600",
                         file,
                         PosixFilePermissions.toString(mode));
             }
         } catch (UnsupportedOperationException e) {
-            LOG.debug("{} is on a file system without permissions", file, e);
+            LOG.debug("skipping permission check of {}: not a POSIX file system", file, e);
         } catch (IOException e) {
-            LOG.warn("the mode of the file with the token, {}, cannot be read", file, e);
+            LOG.warn("cannot read the permissions of token file {}", file, e);
         }
     }
 
     /** Returns whether the header contains the token, using a constant-time comparison. */
-    boolean isCarriedBy(@Nullable String authorization) {
+    boolean matches(@Nullable String authorization) {
         return authorization != null
                 && authorization.regionMatches(true, 0, SCHEME, 0, SCHEME.length())
                 && MessageDigest.isEqual(
@@ -66,6 +66,6 @@ final class ApiToken {
 
     @Override
     public String toString() {
-        return "a token";
+        return "ApiToken[redacted]";
     }
 }

@@ -16,28 +16,28 @@ public final class BodyType {
     /**
      * Checks that the request body has a supported media type and no content encoding.
      *
-     * @param taken the supported media types; the first is the default if {@code Content-Type} is absent
+     * @param supported the supported media types; the first is the default if {@code Content-Type} is absent
      * @return the media type of the body
      * @throws RejectedRequestException if the media type or encoding is unsupported
      */
-    public static String check(Request request, String... taken) {
-        String expected = String.join(" or ", taken);
+    public static String check(Request request, String... supported) {
+        String expected = String.join(" or ", supported);
         Optional<String> encoding = encoding(request);
         if (encoding.isPresent()) {
             throw RejectedRequestException.unsupported(
-                    "Content-Encoding " + encoding.get() + ": expected " + expected + ", not encoded");
+                    "unsupported Content-Encoding " + encoding.get() + ": expected unencoded " + expected);
         }
         List<String> given = request.getHeaders().getValuesList(HttpHeader.CONTENT_TYPE);
         if (given.isEmpty()) {
-            return taken[0];
+            return supported[0];
         }
         String type = String.valueOf(given.get(0));
         String bare = type.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
         @Nullable String charset = MimeTypes.getCharsetFromContentType(type);
         boolean isUtf8 = charset == null || charset.equalsIgnoreCase("utf-8");
-        if (given.size() > 1 || !List.of(taken).contains(bare) || !isUtf8) {
-            throw RejectedRequestException.unsupported("Content-Type " + String.join(", ", given) + ": expected "
-                    + expected + (isUtf8 ? "" : ", in UTF-8"));
+        if (given.size() > 1 || !List.of(supported).contains(bare) || !isUtf8) {
+            throw RejectedRequestException.unsupported("unsupported Content-Type " + String.join(", ", given) + ": expected "
+                    + expected + (isUtf8 ? "" : " in UTF-8"));
         }
         return bare;
     }

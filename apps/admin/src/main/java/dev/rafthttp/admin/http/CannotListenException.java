@@ -12,7 +12,7 @@ public final class CannotListenException extends CannotRunException {
     private final transient List<URI> urls;
 
     public CannotListenException(URI url, IOException cause) {
-        super("cannot listen at " + url + ": " + reason(cause), cause);
+        super("cannot listen on " + url + ": " + reason(cause), cause);
         urls = List.of(url);
     }
 

@@ -68,12 +68,12 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        Rejections.refuse(
+        Rejections.reject(
                 request,
                 response,
                 callback,
                 HttpStatus.SERVICE_UNAVAILABLE_503,
-                "all connections are in use: expected at most " + max);
+                "too many API connections (limit " + max + ")");
         return true;
     }
 
@@ -117,7 +117,7 @@ final class ConnectionQuota extends Handler.Wrapper implements Connection.Listen
             return;
         }
         EndPoint socket = connection.getEndPoint();
-        log.warn("closed the API connection from {}: {}", socket.getRemoteSocketAddress(), reason);
+        log.warn("closed API connection from {}: {}", socket.getRemoteSocketAddress(), reason);
         // Close the raw socket, because a TLS endpoint would first try to send close_notify.
         (socket instanceof EndPoint.Wrapper tls ? tls.unwrap() : socket).close();
     }

@@ -16,23 +16,23 @@ import org.eclipse.jetty.util.Callback;
  * <p>An endpoint allows only one read interest at a time, and Jetty registers its own after the exchange. The watch
  * must therefore be stopped before the exchange completes.
  *
- * <p>Thread-safe. {@link #gone} is invoked without holding the lock.
+ * <p>Thread-safe. {@link #onDisconnect} is invoked without holding the lock.
  */
 public final class ConnectionWatch implements Callback {
-    private static final int ANY_BYTES = 1 << 10;
+    private static final int DISCARD_BUFFER_BYTES = 1 << 10;
 
     private final EndPoint connection;
-    private final Runnable gone;
+    private final Runnable onDisconnect;
 
     // Guarded by this.
     private long idleMillis;
     private boolean started;
     private boolean stopped;
 
-    /** @param gone called once when the client closes the connection; must not block */
-    public ConnectionWatch(EndPoint connection, Runnable gone) {
+    /** @param onDisconnect called once when the client closes the connection; must not block */
+    public ConnectionWatch(EndPoint connection, Runnable onDisconnect) {
         this.connection = connection;
-        this.gone = gone;
+        this.onDisconnect = onDisconnect;
     }
 
     /** Starts watching, unless already stopped. The connection must not be reused for another request. */
@@ -55,7 +55,7 @@ public final class ConnectionWatch implements Callback {
             connection.setIdleTimeout(idleMillis);
             if (connection instanceof AbstractEndPoint watched) {
                 // Failing the fill interest is the only way to cancel it.
-                boolean ignored = watched.getFillInterest().onFail(new CancellationException("the exchange is over"));
+                boolean ignored = watched.getFillInterest().onFail(new CancellationException("exchange completed"));
             }
         }
     }
@@ -63,7 +63,7 @@ public final class ConnectionWatch implements Callback {
     @Override
     public void succeeded() {
         if (hasHungUp()) {
-            gone.run();
+            onDisconnect.run();
         }
     }
 
@@ -72,7 +72,7 @@ public final class ConnectionWatch implements Callback {
         if (stopped) {
             return false;
         }
-        ByteBuffer ignored = BufferUtil.allocate(ANY_BYTES);
+        ByteBuffer ignored = BufferUtil.allocate(DISCARD_BUFFER_BYTES);
         try {
             int filled = connection.fill(ignored);
             while (filled > 0) {
@@ -92,13 +92,13 @@ public final class ConnectionWatch implements Callback {
 
     @Override
     public void failed(Throwable cause) {
-        if (!watchesOn(cause)) {
-            gone.run();
+        if (!shouldIgnore(cause)) {
+            onDisconnect.run();
         }
     }
 
     /** Returns whether the failure can be ignored because it is a timeout or the watch has stopped. */
-    private synchronized boolean watchesOn(Throwable cause) {
+    private synchronized boolean shouldIgnore(Throwable cause) {
         if (!stopped && cause instanceof TimeoutException) {
             connection.tryFillInterested(this);
             return true;

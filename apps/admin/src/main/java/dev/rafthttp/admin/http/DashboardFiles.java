@@ -22,7 +22,7 @@ import org.eclipse.jetty.util.Callback;
  * token and sends it with its API requests.
  */
 final class DashboardFiles extends Handler.Wrapper {
-    private static final String OWN = "/dev/rafthttp/admin/dashboard/";
+    private static final String RESOURCES = "/dev/rafthttp/admin/dashboard/";
     private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
 
     private static final String SCRIPT = "text/javascript; charset=utf-8";
@@ -30,21 +30,21 @@ final class DashboardFiles extends Handler.Wrapper {
 
     /** An explicit allowlist, which rules out path traversal. */
     private static final Map<String, File> FILES = Map.ofEntries(
-            Map.entry("/", new File(OWN + "index.html", "text/html; charset=utf-8")),
-            Map.entry("/dashboard/icon.svg", new File(OWN + "icon.svg", "image/svg+xml")),
-            Map.entry("/dashboard/dashboard.css", new File(OWN + "dashboard.css", STYLE)),
-            own("dashboard.js"),
-            own("api.js"),
-            own("charts.js"),
-            own("dom.js"),
-            own("events.js"),
-            own("links.js"),
-            own("model.js"),
-            own("picture.js"),
-            own("raft.js"),
-            own("table.js"),
-            own("tap.js"),
-            own("words.js"),
+            Map.entry("/", new File(RESOURCES + "index.html", "text/html; charset=utf-8")),
+            Map.entry("/dashboard/icon.svg", new File(RESOURCES + "icon.svg", "image/svg+xml")),
+            Map.entry("/dashboard/dashboard.css", new File(RESOURCES + "dashboard.css", STYLE)),
+            script("dashboard.js"),
+            script("api.js"),
+            script("charts.js"),
+            script("dom.js"),
+            script("events.js"),
+            script("links.js"),
+            script("model.js"),
+            script("picture.js"),
+            script("raft.js"),
+            script("table.js"),
+            script("tap.js"),
+            script("words.js"),
             Map.entry("/dashboard/uplot.js", new File(UPLOT + "uPlot.iife.min.js", SCRIPT)),
             Map.entry("/dashboard/uplot.css", new File(UPLOT + "uPlot.min.css", STYLE)));
 
@@ -82,8 +82,8 @@ final class DashboardFiles extends Handler.Wrapper {
         }
     }
 
-    private static Map.Entry<String, File> own(String script) {
-        return Map.entry("/dashboard/" + script, new File(OWN + script, SCRIPT));
+    private static Map.Entry<String, File> script(String script) {
+        return Map.entry("/dashboard/" + script, new File(RESOURCES + script, SCRIPT));
     }
 
     DashboardFiles(boolean needsToken, Handler api) {

@@ -82,10 +82,10 @@ public final class Health implements AutoCloseable {
     /**
      * Handles {@code GET /readyz}.
      *
-     * @param missing the reason why the service is not ready, if any, other than shutdown
+     * @param notReadyReason the reason why the service is not ready, if any, other than shutdown
      */
-    public void handleReady(Request request, Response response, Callback callback, Optional<String> missing) {
-        Optional<String> reason = draining ? Optional.of("shutting down") : missing;
+    public void handleReady(Request request, Response response, Callback callback, Optional<String> notReadyReason) {
+        Optional<String> reason = draining ? Optional.of("shutting down") : notReadyReason;
         if (reason.isEmpty()) {
             handle(request, response, callback);
         } else if (Json.isAllowed(request, response, callback, "GET", "HEAD")) {
@@ -103,7 +103,7 @@ public final class Health implements AutoCloseable {
                     response,
                     callback,
                     HttpStatus.SERVICE_UNAVAILABLE_503,
-                    "these threads have run no task for " + STUCK_TICKS + " s: " + String.join(", ", stuck));
+                    "threads unresponsive for " + STUCK_TICKS + " s: " + String.join(", ", stuck));
         }
     }
 

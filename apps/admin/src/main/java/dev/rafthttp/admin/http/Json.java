@@ -48,8 +48,8 @@ public final class Json {
 
     /** Maps an exception to an HTTP status code. */
     public static int statusOf(RuntimeException failure) {
-        if (failure instanceof RejectedRequestException refused) {
-            return refused.status();
+        if (failure instanceof RejectedRequestException rejected) {
+            return rejected.status();
         }
         if (failure instanceof CannotListenException) {
             return HttpStatus.CONFLICT_409;
@@ -72,7 +72,7 @@ public final class Json {
                 response,
                 callback,
                 HttpStatus.METHOD_NOT_ALLOWED_405,
-                errorOf("method " + request.getMethod() + ": expected " + all));
+                errorOf("method " + request.getMethod() + " is not allowed; use " + all));
         return false;
     }
 
@@ -81,7 +81,7 @@ public final class Json {
      *
      * @return false for a HEAD request, in which case the response is already complete
      */
-    public static boolean begins(Request request, Response response, Callback callback, String type) {
+    public static boolean startStream(Request request, Response response, Callback callback, String type) {
         response.setStatus(HttpStatus.OK_200);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);
         response.getHeaders().put(HttpHeader.CACHE_CONTROL, "no-store");

@@ -43,7 +43,7 @@ public final class JsonBody implements RequestBody.Sink {
         try {
             BodyType.check(request, MessageJson.CONTENT_TYPE);
         } catch (RejectedRequestException e) {
-            Rejections.refuse(request, response, callback, Json.statusOf(e), String.valueOf(e.getMessage()));
+            Rejections.reject(request, response, callback, Json.statusOf(e), String.valueOf(e.getMessage()));
             return;
         }
         new RequestBody(request, new JsonBody(request, response, callback, expected, handler)).run();
@@ -52,13 +52,13 @@ public final class JsonBody implements RequestBody.Sink {
     @Override
     public boolean bytes(ByteBuffer arrived) {
         if (body.size() + arrived.remaining() > MAX_BYTES) {
-            refuse(RejectedRequestException.tooLarge(
-                    "the body has more than " + MAX_BYTES + " bytes: expected " + expected));
+            reject(RejectedRequestException.tooLarge(
+                    "request body exceeds the limit of " + MAX_BYTES + " bytes"));
             return false;
         }
-        byte[] some = new byte[arrived.remaining()];
-        arrived.get(some);
-        body.writeBytes(some);
+        byte[] copy = new byte[arrived.remaining()];
+        arrived.get(copy);
+        body.writeBytes(copy);
         return true;
     }
 
@@ -67,7 +67,7 @@ public final class JsonBody implements RequestBody.Sink {
         try {
             handler.accept(object());
         } catch (IllegalArgumentException | CannotRunException e) {
-            refuse(e);
+            reject(e);
         }
     }
 
@@ -76,16 +76,16 @@ public final class JsonBody implements RequestBody.Sink {
         try {
             element = StrictJson.parse(ByteBuffer.wrap(body.toByteArray()));
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("the body is " + e.getMessage() + ": expected " + expected, e);
+            throw new IllegalArgumentException("invalid request body: " + e.getMessage() + "; expected " + expected, e);
         }
         if (!element.isJsonObject()) {
-            throw new IllegalArgumentException("the body is not an object: expected " + expected);
+            throw new IllegalArgumentException("request body is not a JSON object; expected " + expected);
         }
         return element.getAsJsonObject();
     }
 
-    private void refuse(RuntimeException cause) {
-        Rejections.refuse(request, response, callback, Json.statusOf(cause), String.valueOf(cause.getMessage()));
+    private void reject(RuntimeException cause) {
+        Rejections.reject(request, response, callback, Json.statusOf(cause), String.valueOf(cause.getMessage()));
     }
 
     @Override

@@ -30,9 +30,9 @@ public final class PagedResponse extends IteratingCallback {
     private final EndPoint connection;
     private final ConnectionWatch watch;
     private final Executor executor;
-    private final Executor pageMaker;
-    private final Consumer<PagedResponse> atEnd;
-    private final AtomicBoolean signalled = new AtomicBoolean();
+    private final Executor pageExecutor;
+    private final Consumer<PagedResponse> onComplete;
+    private final AtomicBoolean signaled = new AtomicBoolean();
     private volatile boolean closed;
 
     /**
@@ -41,7 +41,7 @@ public final class PagedResponse extends IteratingCallback {
     private volatile boolean isTurn = true;
 
     // Confined to the writing thread.
-    private boolean begun;
+    private boolean started;
     private boolean ended;
 
     /** Supplies the response content. */
@@ -51,24 +51,24 @@ public final class PagedResponse extends IteratingCallback {
     }
 
     /**
-     * @param pageMaker fetches the next page after each {@link #signal}; must not run tasks inline
-     * @param atEnd called once after the response completes; must not block
+     * @param pageExecutor fetches the next page after each {@link #signal}; must not run tasks inline
+     * @param onComplete called once after the response completes; must not block
      */
     public PagedResponse(
             Request request,
             Response response,
             Callback exchange,
             Pages pages,
-            Executor pageMaker,
-            Consumer<PagedResponse> atEnd) {
+            Executor pageExecutor,
+            Consumer<PagedResponse> onComplete) {
         this.response = response;
         this.exchange = exchange;
         this.pages = pages;
         this.connection = request.getConnectionMetaData().getConnection().getEndPoint();
         this.watch = new ConnectionWatch(connection, this::hungUp);
         this.executor = request.getComponents().getExecutor();
-        this.pageMaker = pageMaker;
-        this.atEnd = atEnd;
+        this.pageExecutor = pageExecutor;
+        this.onComplete = onComplete;
         // The stream may be idle for hours, so ignore idle timeouts.
         request.addIdleTimeoutListener(ignored -> false);
         // ConnectionWatch consumes inbound bytes, so the connection cannot be reused.
@@ -88,12 +88,12 @@ public final class PagedResponse extends IteratingCallback {
 
     /** Signals that new content is available. Schedules a write unless one is already pending. */
     public void signal() {
-        if (signalled.compareAndSet(false, true)) {
+        if (signaled.compareAndSet(false, true)) {
             try {
-                pageMaker.execute(this::takeTurn);
+                pageExecutor.execute(this::takeTurn);
             } catch (RuntimeException | Error e) {
                 // Write inline. Otherwise the flag would remain set and suppress all later signals.
-                LOG.debug("no thread is free, so the thread that signals writes", e);
+                LOG.debug("failed to schedule a page; writing on the signaling thread", e);
                 takeTurn();
             }
         }
@@ -118,8 +118,8 @@ public final class PagedResponse extends IteratingCallback {
 
     @Override
     protected Action process() {
-        if (!begun) {
-            begun = true;
+        if (!started) {
+            started = true;
             response.write(false, BufferUtil.EMPTY_BUFFER, this);
             return Action.SCHEDULED;
         }
@@ -131,7 +131,7 @@ public final class PagedResponse extends IteratingCallback {
             return Action.IDLE;
         }
         isTurn = false;
-        signalled.set(false);
+        signaled.set(false);
         // Read the flag before fetching the page, so that content added before end() is still written.
         ended = closed;
         byte[] page = pages.next();
@@ -144,14 +144,14 @@ public final class PagedResponse extends IteratingCallback {
 
     @Override
     protected void onCompleteSuccess() {
-        atEnd.accept(this);
+        onComplete.accept(this);
         watch.stop();
         exchange.succeeded();
     }
 
     @Override
     protected void onCompleteFailure(Throwable cause) {
-        atEnd.accept(this);
+        onComplete.accept(this);
         watch.stop();
         exchange.failed(cause);
     }

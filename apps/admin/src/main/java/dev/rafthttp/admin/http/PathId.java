@@ -17,7 +17,7 @@ public final class PathId {
     public static MemberId parse(String hex) {
         if (!FORM.matcher(hex).matches()) {
             throw new IllegalArgumentException(
-                    "member ID \"" + hex + "\" is not 1 to 16 hexadecimal digits, lowercase and without a leading 0");
+                    "invalid member ID \"" + hex + "\": expected 1 to 16 lowercase hexadecimal digits without leading zeros");
         }
         return MemberId.parse(hex);
     }

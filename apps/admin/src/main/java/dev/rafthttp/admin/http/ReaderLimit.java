@@ -29,18 +29,18 @@ public final class ReaderLimit extends Handler.Wrapper {
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         String path = Request.getPathInContext(request);
-        Semaphore places = free.get(path);
-        if (places != null) {
-            if (!places.tryAcquire()) {
-                Rejections.refuse(
+        Semaphore permits = free.get(path);
+        if (permits != null) {
+            if (!permits.tryAcquire()) {
+                Rejections.reject(
                         request,
                         response,
                         callback,
                         HttpStatus.SERVICE_UNAVAILABLE_503,
-                        path + " has " + max + " readers already, which is the limit");
+                        "too many readers of " + path + " (limit " + max + ")");
                 return true;
             }
-            Request.addCompletionListener(request, ended -> places.release());
+            Request.addCompletionListener(request, ended -> permits.release());
         }
         return super.handle(request, response, callback);
     }

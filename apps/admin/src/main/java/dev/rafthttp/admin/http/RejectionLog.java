@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RejectionLog {
     /** Logged paths are truncated to this length. */
-    private static final int SHOWN_CHARS = 100;
+    private static final int MAX_PATH_CHARS = 100;
 
     /**
      * Exceeds the number of distinct API errors. Further reasons must contain client input, and share one rate limit.
@@ -40,7 +40,7 @@ public final class RejectionLog {
     }
 
     /** Counts and logs a rejected request if its server has a rejection log. */
-    public static void refused(Request request, int status, String error) {
+    public static void record(Request request, int status, String error) {
         RejectionLog log = of(request);
         if (log != null) {
             log.counts.computeIfAbsent(status, ignored -> new LongAdder()).increment();
@@ -83,8 +83,8 @@ public final class RejectionLog {
 
     private void warn(Request request, int status, String error) {
         String path = Request.getPathInContext(request);
-        String shown = path.length() > SHOWN_CHARS ? path.substring(0, SHOWN_CHARS) + "…" : path;
+        String shown = path.length() > MAX_PATH_CHARS ? path.substring(0, MAX_PATH_CHARS) + "…" : path;
         limiter(status + " " + reason(error))
-                .warn("{} {} is refused with {}: {}", request.getMethod(), shown, status, error);
+                .warn("{} {} rejected with status {}: {}", request.getMethod(), shown, status, error);
     }
 }

@@ -31,14 +31,14 @@ public final class Rejections {
     private Rejections() {}
 
     /** Logs the error, sends it as the response, and discards the remaining body. */
-    public static void refuse(Request request, Response response, Callback callback, int status, JsonObject error) {
+    public static void reject(Request request, Response response, Callback callback, int status, JsonObject error) {
         log(request, status, error);
         respond(request, response, callback, status, error);
     }
 
     /** Rejects a request with a plain error message. */
-    public static void refuse(Request request, Response response, Callback callback, int status, String error) {
-        refuse(request, response, callback, status, Json.errorOf(error));
+    public static void reject(Request request, Response response, Callback callback, int status, String error) {
+        reject(request, response, callback, status, Json.errorOf(error));
     }
 
     /**
@@ -59,15 +59,14 @@ public final class Rejections {
             callback.failed(cause);
             return;
         }
-        JsonObject error = withError.apply("the body cannot be read after offset " + offset
-                + ": expected a body as in HTTP/1.1, but: " + cause.getMessage());
+        JsonObject error = withError.apply("malformed HTTP request body at offset " + offset + ": " + cause.getMessage());
         log(request, HttpStatus.BAD_REQUEST_400, error);
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         Json.respond(response, callback, HttpStatus.BAD_REQUEST_400, error);
     }
 
     private static void log(Request request, int status, JsonObject error) {
-        RejectionLog.refused(request, status, error.get("error").getAsString());
+        RejectionLog.record(request, status, error.get("error").getAsString());
     }
 
     /** Sends the response and discards the remaining request body. */
@@ -85,11 +84,11 @@ public final class Rejections {
             return exchange;
         }
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        return Callback.from(() -> readRest(request, exchange), exchange::failed);
+        return Callback.from(() -> discardBody(request, exchange), exchange::failed);
     }
 
     /** Discards the remaining request body and completes the exchange. Call after the response has been written. */
-    public static void readRest(Request request, Callback exchange) {
+    public static void discardBody(Request request, Callback exchange) {
         Components components = request.getComponents();
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         // The timer only closes the connection; the reader completes the exchange. Jetty reads from the connection on

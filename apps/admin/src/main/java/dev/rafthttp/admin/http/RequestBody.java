@@ -28,7 +28,7 @@ public final class RequestBody implements Runnable {
     private final Runnable available;
 
     /** A chunk that the selector thread read and handed off to the pool. */
-    private Content.@Nullable Chunk left;
+    private Content.@Nullable Chunk deferred;
 
     /** Consumes a request body. */
     public interface Sink {
@@ -71,21 +71,21 @@ public final class RequestBody implements Runnable {
         try {
             readChunks(turnBytes);
         } catch (RuntimeException | Error e) {
-            if (left != null) {
-                left.release();
-                left = null;
+            if (deferred != null) {
+                deferred.release();
+                deferred = null;
             }
             // Jetty would only log the exception and leave the request open.
             sink.failed(e);
-            LOG.error("a request failed: {} {}", request.getMethod(), request.getHttpURI(), e);
+            LOG.error("failed to handle {} {}", request.getMethod(), request.getHttpURI(), e);
         }
     }
 
     private void readChunks(long turnBytes) {
         long turn = turnBytes;
         while (turn > 0) {
-            Content.Chunk chunk = left == null ? request.read() : left;
-            left = null;
+            Content.Chunk chunk = deferred == null ? request.read() : deferred;
+            deferred = null;
             if (chunk == null) {
                 request.demand(available);
                 return;
@@ -100,11 +100,11 @@ public final class RequestBody implements Runnable {
                 continue;
             }
             if (sink.dueBytes(chunk.remaining()) > turnBytes) {
-                left = chunk;
+                deferred = chunk;
                 break;
             }
             boolean isLast = chunk.isLast();
-            if (!take(chunk)) {
+            if (!consume(chunk)) {
                 return;
             }
             if (isLast) {
@@ -115,7 +115,7 @@ public final class RequestBody implements Runnable {
         request.getComponents().getExecutor().execute(this);
     }
 
-    private boolean take(Content.Chunk chunk) {
+    private boolean consume(Content.Chunk chunk) {
         try {
             return !chunk.hasRemaining() || sink.bytes(chunk.getByteBuffer());
         } finally {

@@ -45,9 +45,9 @@ public final class SnapshotRateApi {
     }
 
     private static long parse(JsonObject body) {
-        long rate = body.size() == 1 ? wholeNumber(body.get("bytesPerSecond")) : -1;
+        long rate = body.size() == 1 ? integerValue(body.get("bytesPerSecond")) : -1;
         if (rate != 0 && (rate < RaftTransport.MIN_SNAPSHOT_RATE || rate > MAX_RATE)) {
-            throw new IllegalArgumentException("expected " + FORM + ", not " + body);
+            throw new IllegalArgumentException("invalid snapshot rate " + body + ": expected " + FORM);
         }
         return rate;
     }
@@ -56,13 +56,13 @@ public final class SnapshotRateApi {
      * Returns the value as an integer, or -1 if it is not one. As in JSON Schema, {@code 5.0} and {@code 5e6} are
      * integers.
      */
-    private static long wholeNumber(@Nullable JsonElement value) {
+    private static long integerValue(@Nullable JsonElement value) {
         if (!(value instanceof JsonPrimitive number && number.isNumber())) {
             return -1;
         }
         try {
             return number.getAsBigDecimal().longValueExact();
-        } catch (ArithmeticException | NumberFormatException notWhole) {
+        } catch (ArithmeticException | NumberFormatException notInteger) {
             return -1;
         }
     }

@@ -29,17 +29,17 @@ final class TokenGuard extends Handler.Wrapper {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        if (isPublic(request) || token.isCarriedBy(request.getHeaders().get(HttpHeader.AUTHORIZATION))) {
+        if (isPublic(request) || token.matches(request.getHeaders().get(HttpHeader.AUTHORIZATION))) {
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.WWW_AUTHENTICATE, "Bearer");
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        Rejections.refuse(
+        Rejections.reject(
                 request,
                 response,
                 callback,
                 HttpStatus.UNAUTHORIZED_401,
-                "expected \"Authorization: Bearer TOKEN\" with the token in the file of --node-token-file");
+                "missing or invalid token; send \"Authorization: Bearer TOKEN\" with the token from --node-token-file");
         return true;
     }
 }

@@ -23,19 +23,19 @@ import org.slf4j.LoggerFactory;
 final class UnixSocketFile {
     private static final Logger LOG = LoggerFactory.getLogger(UnixSocketFile.class);
 
-    private static final String ONLY_OWNER = "rw-------";
+    private static final String SOCKET_PERMISSIONS = "rw-------";
 
-    private static final String ONLY_OWNERS_FOLDER = "rwx------";
+    private static final String DIRECTORY_PERMISSIONS = "rwx------";
 
-    /** The temporary socket name. Temporary names are short to maximize {@link ApiServer#MAX_UNIX_FOLDER_BYTES}. */
-    private static final String MADE = "s";
+    /** The temporary socket name. Temporary names are short to maximize {@link ApiServer#MAX_UNIX_DIRECTORY_BYTES}. */
+    private static final String TEMPORARY_NAME = "s";
 
     private static final int NAME_CHARACTERS = 3;
 
     /**
      * Collisions are rare, because a temporary directory is left behind only if the process is killed during the bind.
      */
-    private static final int NAMES_TRIED = 100;
+    private static final int MAX_ATTEMPTS = 100;
 
     private final Path socket;
     private boolean exists;
@@ -46,30 +46,30 @@ final class UnixSocketFile {
 
     /** Binds the connector to a new socket and moves the socket into place. */
     void bind(EventLoopConnector connector) throws IOException {
-        checkPlace();
-        Path folder = closedFolder();
-        Path made = folder.resolve(MADE);
+        checkPathAvailable();
+        Path directory = createPrivateDirectory();
+        Path temporary = directory.resolve(TEMPORARY_NAME);
         try {
-            connector.bind(UnixDomainSocketAddress.of(made));
-            Files.setPosixFilePermissions(made, PosixFilePermissions.fromString(ONLY_OWNER));
-            Files.move(made, socket, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            connector.bind(UnixDomainSocketAddress.of(temporary));
+            Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString(SOCKET_PERMISSIONS));
+            Files.move(temporary, socket, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             exists = true;
         } finally {
-            Files.deleteIfExists(made);
-            Files.delete(folder);
+            Files.deleteIfExists(temporary);
+            Files.delete(directory);
         }
     }
 
     /** Creates the private directory. {@link Files#createTempDirectory} would generate a name of 20 characters. */
-    private Path closedFolder() throws IOException {
-        for (int tried = 1; ; tried++) {
-            Path folder = socket.resolveSibling("." + randomName());
+    private Path createPrivateDirectory() throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            Path directory = socket.resolveSibling("." + randomName());
             try {
                 return Files.createDirectory(
-                        folder,
-                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(ONLY_OWNERS_FOLDER)));
+                        directory,
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(DIRECTORY_PERMISSIONS)));
             } catch (FileAlreadyExistsException e) {
-                if (tried == NAMES_TRIED) {
+                if (attempt == MAX_ATTEMPTS) {
                     throw e;
                 }
             }
@@ -86,20 +86,20 @@ final class UnixSocketFile {
     }
 
     /** Throws if the path is a live socket or another kind of file. A stale socket may be replaced. */
-    private void checkPlace() throws IOException {
+    private void checkPathAvailable() throws IOException {
         if (!Files.exists(socket, LinkOption.NOFOLLOW_LINKS)) {
             return;
         }
         if (!Files.readAttributes(socket, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .isOther()) {
-            throw new BindException("there is a file that is not a socket");
+            throw new BindException("path exists and is not a socket");
         }
         try (SocketChannel probe = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
-            throw new BindException("another process listens there, " + probe.getRemoteAddress());
+            throw new BindException("another process is listening on " + probe.getRemoteAddress());
         } catch (BindException e) {
             throw e;
-        } catch (IOException nobodyListens) {
-            LOG.debug("{} was left behind", socket, nobodyListens);
+        } catch (IOException stale) {
+            LOG.debug("replacing stale socket {}", socket, stale);
         }
     }
 
@@ -112,7 +112,7 @@ final class UnixSocketFile {
         try {
             Files.deleteIfExists(socket);
         } catch (IOException e) {
-            LOG.warn("{} cannot be deleted", socket, e);
+            LOG.warn("failed to delete socket {}", socket, e);
         }
     }
 }

@@ -71,22 +71,22 @@ final class WebGuard extends Handler.Wrapper {
             return super.handle(request, response, callback);
         }
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
-        Rejections.refuse(request, response, callback, HttpStatus.FORBIDDEN_403, error);
+        Rejections.reject(request, response, callback, HttpStatus.FORBIDDEN_403, error);
         return true;
     }
 
     private @Nullable String error(Request request) {
         String host = lower(Request.getServerName(request));
         if (isLocal && !host.equals(ownHost) && !LOOPBACK.matcher(host).matches()) {
-            return "Host \"" + host + "\": expected localhost, an address on loopback, or the host of --listen-node";
+            return "Host \"" + host + "\" is not allowed; use localhost, a loopback address or the --listen-node host";
         }
         String origin = request.getHeaders().get(HttpHeader.ORIGIN);
         if (origin != null && (origins.isEmpty() || !lower(origin).equals(origins + lower(authority(request))))) {
-            return "Origin \"" + origin + "\": expected none, because web pages may not use the API";
+            return "cross-origin requests are not allowed: Origin \"" + origin + "\"";
         }
         String site = request.getHeaders().get(SEC_FETCH_SITE);
         if (site != null && !OWN_SITES.contains(lower(site))) {
-            return SEC_FETCH_SITE + " \"" + site + "\": expected none, because web pages may not use the API";
+            return "cross-site requests are not allowed: " + SEC_FETCH_SITE + " \"" + site + "\"";
         }
         return null;
     }

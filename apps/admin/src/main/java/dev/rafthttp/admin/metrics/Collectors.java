@@ -41,7 +41,7 @@ public final class Collectors {
                 .name(name)
                 .help(help)
                 .labelNames(labels)
-                .callback(counter -> values.accept((count, ofCount) -> counter.call((double) count, ofCount)))
+                .callback(counter -> values.accept((count, labelValues) -> counter.call((double) count, labelValues)))
                 .build();
     }
 
@@ -49,7 +49,7 @@ public final class Collectors {
     public static Collector refusedConnections(Supplier<? extends Map<String, Long>> byReason) {
         return counter(
                 "rafthttp_refused_connections_total",
-                "Connections of peers and unauthenticated clients that were closed because of a limit",
+                "Peer port connections closed because of a limit",
                 counts -> byReason.get().forEach((reason, connections) -> counts.add(connections, reason)),
                 "reason");
     }

@@ -30,10 +30,10 @@ public final class MetricsApi {
     /**
      * Rejected requests by status. Refreshed on each scrape, because the counts are only reachable through a request.
      */
-    private volatile Map<Integer, Long> refused = Map.of();
+    private volatile Map<Integer, Long> rejected = Map.of();
 
     /** Lazy holder for the JVM metrics, whose registration would delay startup. */
-    private static final class OfProcess {
+    private static final class JvmRegistry {
         private static final PrometheusRegistry REGISTRY = new PrometheusRegistry();
 
         static {
@@ -52,8 +52,8 @@ public final class MetricsApi {
         others.forEach(registry::register);
         registry.register(Collectors.counter(
                 "rafthttp_refused_requests_total",
-                "Requests to the HTTP API that were refused, by the status of the response",
-                counts -> refused.forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
+                "Rejected HTTP API requests",
+                counts -> rejected.forEach((status, requests) -> counts.add(requests, String.valueOf(status))),
                 "status"));
     }
 
@@ -61,10 +61,10 @@ public final class MetricsApi {
         if (!Json.isAllowed(request, response, callback, "GET", "HEAD")) {
             return;
         }
-        refused = RejectionLog.counts(request);
+        rejected = RejectionLog.counts(request);
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         writer.write(text, registry.scrape());
-        writer.write(text, OfProcess.REGISTRY.scrape());
+        writer.write(text, JvmRegistry.REGISTRY.scrape());
         response.setStatus(HttpStatus.OK_200);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, writer.getContentType());
         response.write(true, ByteBuffer.wrap(text.toByteArray()), callback);

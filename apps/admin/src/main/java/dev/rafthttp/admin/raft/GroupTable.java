@@ -57,9 +57,9 @@ final class GroupTable {
         return group;
     }
 
-    synchronized void removeIf(Predicate<ObservedGroup> isOver) {
+    synchronized void removeIf(Predicate<ObservedGroup> isExpired) {
         List<ObservedGroup> kept = all();
-        if (kept.removeIf(isOver)) {
+        if (kept.removeIf(isExpired)) {
             rebuild(kept, slots.length());
             size = kept.size();
         }

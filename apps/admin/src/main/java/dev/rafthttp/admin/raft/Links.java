@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class Links {
 
     /** Longer than the interval at which a disconnected member redials its streams. */
-    private static final long HEARD_FOR = TimeUnit.SECONDS.toNanos(3);
+    private static final long LIVENESS_TIMEOUT = TimeUnit.SECONDS.toNanos(3);
 
     private final Optional<MemberId> self;
     private final LongSupplier clock;
     private final List<Link> links = new ArrayList<>();
-    private final Map<MemberId, Long> heardAt = new HashMap<>();
+    private final Map<MemberId, Long> lastSeenAt = new HashMap<>();
     private final Outages outages = new Outages();
 
     /** A snapshot of the known members and their reachability. */
@@ -59,11 +59,11 @@ final class Links {
      * Records a stream request from a member. This proves that the member is running, even if it has no link because
      * all others are down.
      */
-    synchronized void heard(MemberId member) {
+    synchronized void markAlive(MemberId member) {
         if (links.stream().anyMatch(link -> link.to.equals(member))) {
             long now = clock.getAsLong();
-            Long before = heardAt.put(member, now);
-            if (before == null || now - before >= HEARD_FOR) {
+            Long before = lastSeenAt.put(member, now);
+            if (before == null || now - before >= LIVENESS_TIMEOUT) {
                 evaluate();
             }
         }
@@ -82,7 +82,7 @@ final class Links {
             inbound.computeIfAbsent(link.from, any -> new ArrayList<>());
             inbound.computeIfAbsent(link.to, any -> new ArrayList<>()).add(link);
         }
-        heardAt.keySet().retainAll(inbound.keySet());
+        lastSeenAt.keySet().retainAll(inbound.keySet());
         Set<MemberId> unreachable = new TreeSet<>();
         inbound.forEach((member, to) -> {
             if (!isReachable(member, to, now)) {
@@ -110,20 +110,20 @@ final class Links {
     }
 
     private boolean isReachable(MemberId member, List<Link> to, long now) {
-        Long heard = heardAt.get(member);
+        Long lastSeen = lastSeenAt.get(member);
         return to.stream().anyMatch(link -> link.isUp)
-                || (heard != null && now - heard < HEARD_FOR)
+                || (lastSeen != null && now - lastSeen < LIVENESS_TIMEOUT)
                 || (self.equals(Optional.of(member)) && to.stream().noneMatch(link -> link.hasFailedDial));
     }
 
     private static Outages.Loss loss(List<Link> down, boolean isTotal) {
-        Link telling =
+        Link representative =
                 down.stream().filter(link -> link.hasFailedDial).findFirst().orElse(down.get(0));
         return new Outages.Loss(
                 down.stream().map(link -> link.from).toList(),
                 isTotal,
                 down.stream().anyMatch(link -> link.hasBeenUp),
-                telling.failure);
+                representative.failure);
     }
 
     /** The link from one transport to one peer. */
@@ -222,7 +222,7 @@ final class Links {
             isUp = isActive && (inbound > 0 || !hasFailedDial);
             if (isUp != wasUp) {
                 hasBeenUp = true;
-                heardAt.remove(to);
+                lastSeenAt.remove(to);
             }
             if (isUp && !wasUp) {
                 links.stream()

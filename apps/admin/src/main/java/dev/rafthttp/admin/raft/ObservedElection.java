@@ -32,13 +32,13 @@ final class ObservedElection {
     }
 
     /** Records a vote or pre-vote request. */
-    synchronized void asked(MemberId candidate, long askedTerm, boolean isTransfer) {
+    synchronized void voteRequested(MemberId candidate, long requestedTerm, boolean isTransfer) {
         if (initiator == null) {
             initiator = candidate;
             transfer = isTransfer;
         }
-        if (askedTerm > term) {
-            term = askedTerm;
+        if (requestedTerm > term) {
+            term = requestedTerm;
             campaigns++;
         }
     }

@@ -45,7 +45,7 @@ final class ObservedGroup {
 
     private @Nullable MemberId leader;
     private long leaderTerm;
-    private long leaderHeardAt;
+    private long leaderSeenAt;
     private boolean steppedDown;
     private Progress[] followers = NO_FOLLOWERS;
 
@@ -86,7 +86,7 @@ final class ObservedGroup {
         this.id = id;
         this.timeline = timeline;
         this.seenAt = now;
-        this.leaderHeardAt = now;
+        this.leaderSeenAt = now;
     }
 
     long id() {
@@ -101,7 +101,7 @@ final class ObservedGroup {
      * Returns whether a message reveals Raft state. Other message types may be forwarded for other members and have no
      * term.
      */
-    static boolean isTelling(Message message) {
+    static boolean isInformative(Message message) {
         // Values of 2^63 and above, which are negative here, never occur in practice.
         return message.getTerm() > 0
                 && (message.getCommit() | message.getIndex()) >= 0
@@ -112,8 +112,8 @@ final class ObservedGroup {
                 };
     }
 
-    /** Updates the state from a message accepted by {@link #isTelling}. */
-    synchronized void saw(long from, long to, Message message, long now) {
+    /** Updates the state from a message accepted by {@link #isInformative}. */
+    synchronized void observe(long from, long to, Message message, long now) {
         seenAt = now;
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> fromLeader(from, to, message, now);
@@ -137,9 +137,9 @@ final class ObservedGroup {
         if (message.getTerm() > leaderTerm || !isLeader(from)) {
             leaderChanged(new MemberId(from), message.getTerm(), now);
         } else if (now - campaignedAt > STALE) {
-            leaderStays();
+            electionFailed();
         }
-        leaderHeardAt = now;
+        leaderSeenAt = now;
         steppedDown = false;
         committed(message.getCommit(), now);
         Progress follower = follower(to);
@@ -177,7 +177,7 @@ final class ObservedGroup {
     }
 
     /** Marks the current election as failed, because the leader kept its term. */
-    private void leaderStays() {
+    private void electionFailed() {
         if (election != null && leader != null) {
             election.end(leader, leaderTerm, false);
             election = null;
@@ -188,9 +188,9 @@ final class ObservedGroup {
     private ObservedElection beginElection(long now) {
         if (leader == null) {
             // No leader has been seen, so measure the silence from now.
-            leaderHeardAt = now;
+            leaderSeenAt = now;
         }
-        election = timeline.begin(id, leader, now - leaderHeardAt);
+        election = timeline.begin(id, leader, now - leaderSeenAt);
         campaignedAt = now;
         return election;
     }
@@ -238,7 +238,7 @@ final class ObservedGroup {
     }
 
     private void fromFollower(long from, long to, Message message, long now) {
-        if (message.getTerm() < leaderTerm && now - leaderHeardAt > STALE) {
+        if (message.getTerm() < leaderTerm && now - leaderSeenAt > STALE) {
             // An older term is active and the newer leader is silent: the group was recreated or restored from a
             // backup.
             leader = null;
@@ -251,8 +251,8 @@ final class ObservedGroup {
         if (follower == null || message.getTerm() != leaderTerm || !isLeader(to)) {
             return;
         }
-        if (from == candidate && leaderHeardAt >= campaignedAt && electionTerm == 0) {
-            leaderStays();
+        if (from == candidate && leaderSeenAt >= campaignedAt && electionTerm == 0) {
+            electionFailed();
         }
         follower.responded();
         if (message.getType() == MessageType.MsgHeartbeatResp) {
@@ -267,8 +267,8 @@ final class ObservedGroup {
         if (message.getTerm() <= leaderTerm) {
             return;
         }
-        ObservedElection present = election == null ? beginElection(now) : election;
-        present.asked(
+        ObservedElection current = election == null ? beginElection(now) : election;
+        current.voteRequested(
                 new MemberId(from), message.getTerm(), message.getContext().equals(TRANSFER));
         candidate = from;
         campaignedAt = now;
@@ -282,7 +282,7 @@ final class ObservedGroup {
         State state = state(links, now);
         List<Follower> shown = new ArrayList<>(followers.length);
         for (Progress follower : followers) {
-            boolean isAddressed = leaderHeardAt - follower.addressedAt() < STALE;
+            boolean isAddressed = leaderSeenAt - follower.addressedAt() < STALE;
             // Outside group 0, replicas are added and removed without cluster membership changes.
             boolean hasLeft =
                     !links.members().contains(follower.member()) || (id != 0 && (!isAddressed || state == State.QUIET));
@@ -299,7 +299,7 @@ final class ObservedGroup {
                 state,
                 Optional.ofNullable(leader),
                 leader != null && !steppedDown && state != State.LEADERLESS,
-                RaftStatus.seconds(Math.max(0, now - leaderHeardAt)),
+                RaftStatus.seconds(Math.max(0, now - leaderSeenAt)),
                 state == State.LED ? leaderTerm : Math.max(leaderTerm, electionTerm),
                 commit,
                 Math.round(rate * 10) / 10.0,
@@ -312,9 +312,9 @@ final class ObservedGroup {
         if (leader == null) {
             return isCampaigning ? State.LEADERLESS : election != null ? State.QUIET : State.UNKNOWN;
         }
-        long silence = now - leaderHeardAt;
-        boolean isMissed = !links.isReachable(leader) || (isCampaigning && campaignedAt > leaderHeardAt);
-        if ((steppedDown && isCampaigning) || (silence > LEASE && isMissed)) {
+        long silence = now - leaderSeenAt;
+        boolean isSuspected = !links.isReachable(leader) || (isCampaigning && campaignedAt > leaderSeenAt);
+        if ((steppedDown && isCampaigning) || (silence > LEASE && isSuspected)) {
             return State.LEADERLESS;
         }
         return silence > STALE || steppedDown ? State.QUIET : State.LED;

@@ -111,9 +111,9 @@ final class Outages {
     private void end(Outage outage, Set<MemberId> unreachable, long now) {
         open.remove(outage.member);
         // The links failed because the members at their other ends went down.
-        boolean wasBlamedWrongly = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
+        boolean isFalsePositive = now - outage.startedAt < SETTLING && unreachable.containsAll(outage.from);
         // Waiting for the initial connection is not recorded in the history.
-        if (outage.wasUp && outage.isShown(now) && !wasBlamedWrongly) {
+        if (outage.wasUp && outage.isShown(now) && !isFalsePositive) {
             outage.ended = Instant.now();
             outage.endedAt = now;
             past.addFirst(outage);

@@ -34,29 +34,29 @@ public final class RaftMetrics implements MultiCollector {
         RaftObserver.Totals totals = observer.totals();
         ObservedGroup.View single = totals.single();
         return MetricSnapshots.of(
-                gauge("rafthttp_raft_term", "The term of group 0", positive(single.term())),
-                gauge("rafthttp_raft_commit_index", "The commit index of group 0", positive(single.commit())),
+                gauge("rafthttp_raft_term", "Current term of group 0", positive(single.term())),
+                gauge("rafthttp_raft_commit_index", "Commit index of group 0", positive(single.commit())),
                 gauge(
                         "rafthttp_raft_tolerated_failures",
-                        "How many more voters of group 0 may fail; negative if there is no quorum",
+                        "Additional voter failures that group 0 can tolerate; negative if the quorum is lost",
                         totals.quorum().map(RaftStatus.Quorum::tolerates)),
                 gauge(
                         "rafthttp_raft_groups",
-                        "Groups that are `led`, `quiet` or `leaderless`",
+                        "Groups by state: `led`, `quiet` or `leaderless`",
                         totals.states(),
                         state -> Labels.of("state", state.label())),
-                byMember("rafthttp_raft_leaders", "Groups that the member leads", totals.leaders()),
+                byMember("rafthttp_raft_leaders", "Groups led by the member", totals.leaders()),
                 byMember(
                         "rafthttp_raft_follower_lag_entries",
-                        "Committed entries that the follower has not confirmed; the most of any group",
+                        "Committed entries not yet acknowledged by the follower, maximum over all groups",
                         highest(totals.followers(), Follower::lagEntries)),
                 byMember(
                         "rafthttp_raft_follower_lag_seconds",
-                        "The time since the first of these entries was committed; the most of any group",
+                        "Age of the oldest committed entry not yet acknowledged by the follower, maximum over all groups",
                         highest(totals.followers(), Follower::lagSeconds)),
                 CounterSnapshot.builder()
                         .name("rafthttp_raft_elections")
-                        .help("Elections that a member has won, in all groups")
+                        .help("Successful elections in all groups")
                         .dataPoint(CounterDataPointSnapshot.builder()
                                 .value((double) totals.elections())
                                 .build())

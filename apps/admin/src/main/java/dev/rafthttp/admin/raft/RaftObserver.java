@@ -22,14 +22,14 @@ import java.util.function.LongSupplier;
 /**
  * Infers Raft state from messages and link events (docs/adr/0013). The observer is passive and never affects delivery.
  *
- * <p>Thread-safe. Time-dependent state is computed on demand, without a background thread. {@link #saw} locks one group
+ * <p>Thread-safe. Time-dependent state is computed on demand, without a background thread. {@link #observe} locks one group
  * and does not allocate for heartbeats or appends. The lock order is table, group, then one of links, timeline or
  * election.
  */
 public final class RaftObserver {
 
     /** Groups that are idle for this long are assumed to be deleted, moved or quiesced. */
-    private static final long FORGOTTEN_AFTER = TimeUnit.MINUTES.toNanos(5);
+    private static final long IDLE_TIMEOUT = TimeUnit.MINUTES.toNanos(5);
 
     /** Maximum length of the group lists in the status. */
     private static final int TOP = 10;
@@ -64,8 +64,8 @@ public final class RaftObserver {
      * @param from the sending member, which may differ from the message's {@code from} outside group 0
      * @param to the receiving member
      */
-    public void saw(long group, long from, long to, Message message) {
-        if (from == 0 || to == 0 || !ObservedGroup.isTelling(message)) {
+    public void observe(long group, long from, long to, Message message) {
+        if (from == 0 || to == 0 || !ObservedGroup.isInformative(message)) {
             return;
         }
         long now = clock.getAsLong();
@@ -76,7 +76,7 @@ public final class RaftObserver {
         if (observed == null) {
             untracked.increment();
         } else {
-            observed.saw(from, to, message, now);
+            observed.observe(from, to, message, now);
         }
     }
 
@@ -86,8 +86,8 @@ public final class RaftObserver {
     }
 
     /** Records a request from a member, which proves that it is running even if it has no link. */
-    public void heard(MemberId member) {
-        links.heard(member);
+    public void markAlive(MemberId member) {
+        links.markAlive(member);
     }
 
     /**
@@ -124,7 +124,7 @@ public final class RaftObserver {
     /** Evicts idle groups and returns views of the rest, starting with group 0. */
     private List<ObservedGroup.View> views(Links.View members) {
         long now = clock.getAsLong();
-        groups.removeIf(group -> now - group.seenAt() > FORGOTTEN_AFTER);
+        groups.removeIf(group -> now - group.seenAt() > IDLE_TIMEOUT);
         List<ObservedGroup> all = groups.all();
         // A single-member cluster sends no messages, so any earlier observations are stale.
         boolean isAlone = members.members().size() <= 1

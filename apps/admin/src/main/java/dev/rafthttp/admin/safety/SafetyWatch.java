@@ -45,7 +45,7 @@ public final class SafetyWatch {
      * @param log receives the violation events
      */
     public SafetyWatch(Experiment experiment, EventLog log) {
-        events = log.keepingAll();
+        events = log.newBuffer();
         for (SafetyProperty property : SafetyProperty.values()) {
             counts.put(property, new LongAdder());
         }
@@ -53,12 +53,12 @@ public final class SafetyWatch {
                 ? Optional.of(new SafetyChecker(SafetyChecker.DEFAULT_ENTRIES, this::violated))
                 : Optional.empty();
         if (checker.isPresent()) {
-            LOG.info("Raft's safety is checked in the messages that pass");
+            LOG.info("Raft safety checking is enabled");
         }
     }
 
     /** Checks a message without blocking. */
-    public void saw(RoutedMessage routed) {
+    public void observe(RoutedMessage routed) {
         if (checker.isPresent()) {
             checker.get().saw(routed.group(), routed.message(), System.currentTimeMillis());
         }
@@ -66,7 +66,7 @@ public final class SafetyWatch {
 
     private void violated(SafetyViolation violation) {
         LOG.error(
-                "{} is violated: {}; first: {}; then: {}",
+                "{} violated: {}; first: {}; second: {}",
                 violation.property().label(),
                 violation.description(),
                 violation.first(),
@@ -106,7 +106,7 @@ public final class SafetyWatch {
                     response,
                     callback,
                     HttpStatus.FORBIDDEN_403,
-                    Json.errorOf("nothing is checked: expected a start with " + Experiment.CHECK_SAFETY));
+                    Json.errorOf("safety checking is disabled; restart with " + Experiment.CHECK_SAFETY));
         } else if (HttpMethod.DELETE.is(request.getMethod())) {
             checker.get().forget();
             response.setStatus(HttpStatus.NO_CONTENT_204);

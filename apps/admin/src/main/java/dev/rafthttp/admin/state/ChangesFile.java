@@ -38,7 +38,7 @@ public final class ChangesFile<M> {
     private final Function<M, ?> document;
 
     /** The JSON structure of the file. */
-    private record Kept(ClusterId cluster, List<Object> put, Set<MemberId> removed, Optional<Boolean> whole) {}
+    private record Content(ClusterId cluster, List<Object> put, Set<MemberId> removed, Optional<Boolean> whole) {}
 
     /**
      * @param path the file, which need not exist
@@ -115,11 +115,11 @@ public final class ChangesFile<M> {
      * Logs a warning for each configured member that is recorded as removed. This is expected after a removal, but
      * indicates a stale file after a restore from backup.
      */
-    public void warnOfRemoved(Changes<M> changes, Collection<MemberId> configured) {
+    public void warnAboutRemoved(Changes<M> changes, Collection<MemberId> configured) {
         for (MemberId id : configured) {
             if (changes.removed().contains(id)) {
                 LOG.warn(
-                        "member {} is in the options, but {} lists it as removed, so it is refused and will stop. If the cluster was restored from a backup, stop this process, delete that file, and start again. Otherwise take the member out of the options",
+                        "configured member {} is recorded as removed in {} and will be rejected. If the cluster was restored" + " from a backup, stop this process, delete the file and restart; otherwise remove the member" + " from the options",
                         id,
                         path);
             }
@@ -145,12 +145,11 @@ public final class ChangesFile<M> {
     }
 
     /** Rejects a file from another cluster. Member IDs can be user-assigned, so they do not identify the cluster. */
-    private void checkCluster(ClusterId kept) {
-        if (!kept.equals(cluster)) {
+    private void checkCluster(ClusterId stored) {
+        if (!stored.equals(cluster)) {
             throw new StateFileException(
                     path,
-                    "is of cluster " + kept + ", not of this cluster, " + cluster
-                            + ": use another --state-dir, or move the file away");
+                    "belongs to cluster " + stored + ", not " + cluster + "; use a different --state-dir or move the file");
         }
     }
 
@@ -163,6 +162,6 @@ public final class ChangesFile<M> {
         List<Object> put = new ArrayList<>();
         changes.put().values().forEach(member -> put.add(document.apply(member)));
         Optional<Boolean> whole = changes.isWhole() ? Optional.of(true) : Optional.empty();
-        file.write(new Kept(cluster, put, changes.removed(), whole));
+        file.write(new Content(cluster, put, changes.removed(), whole));
     }
 }

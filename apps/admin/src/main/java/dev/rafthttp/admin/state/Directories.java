@@ -39,7 +39,7 @@ public final class Directories implements AutoCloseable {
     }
 
     /** Returns the default directory for a member or cluster: {@code ./ID.rafthttp/NAME}. */
-    public static Path usual(Object id, String name) {
+    public static Path defaultPath(Object id, String name) {
         return Path.of(".", id + ".rafthttp", name);
     }
 
@@ -50,25 +50,25 @@ public final class Directories implements AutoCloseable {
      * @return the real path of the directory
      * @throws CannotRunException if the directory is locked by another process, or cannot be created or written
      */
-    public Path take(String option, Path folder) {
+    public Path take(String option, Path directory) {
         try {
             for (DirectoryLock lock : locks) {
-                if (Files.isDirectory(folder) && lock.folder().equals(folder.toRealPath())) {
-                    return lock.folder();
+                if (Files.isDirectory(directory) && lock.directory().equals(directory.toRealPath())) {
+                    return lock.directory();
                 }
             }
-            noteMissing(folder.toAbsolutePath());
-            DirectoryLock lock = DirectoryLock.take(folder, holder);
+            noteMissing(directory.toAbsolutePath());
+            DirectoryLock lock = DirectoryLock.acquire(directory, holder);
             locks.add(lock);
-            return lock.folder();
+            return lock.directory();
         } catch (DirectoryInUseException e) {
             throw new CannotRunException(
-                    option + " \"" + folder + "\": expected a directory that no other process uses, but "
+                    option + " \"" + directory + "\": cannot lock the directory: "
                             + e.getMessage(),
                     e);
         } catch (IOException e) {
             throw new CannotRunException(
-                    option + " \"" + folder + "\": expected a directory that can be made and written, but "
+                    option + " \"" + directory + "\": cannot create or write the directory: "
                             + Failures.brief(e),
                     e);
         }
@@ -96,7 +96,7 @@ public final class Directories implements AutoCloseable {
             try {
                 lock.close();
             } catch (IOException e) {
-                LOG.warn("the lock of {} was not released cleanly", lock.folder(), e);
+                LOG.warn("failed to release the lock on {}", lock.directory(), e);
             }
         }
     }
@@ -110,13 +110,13 @@ public final class Directories implements AutoCloseable {
                     return;
                 }
             }
-            if (locks.stream().anyMatch(lock -> lock.folder().equals(real))) {
+            if (locks.stream().anyMatch(lock -> lock.directory().equals(real))) {
                 Files.delete(real.resolve(DirectoryLock.NAME));
             }
             Files.delete(real);
         } catch (IOException e) {
             // The directory was never created, or another process now uses it.
-            LOG.debug("{} is not removed", directory, e);
+            LOG.debug("failed to delete directory {}", directory, e);
         }
     }
 }

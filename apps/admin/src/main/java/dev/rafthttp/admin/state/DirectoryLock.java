@@ -26,11 +26,11 @@ public final class DirectoryLock implements AutoCloseable {
      */
     private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
 
-    private final Path folder;
+    private final Path directory;
     private final FileChannel channel;
 
-    private DirectoryLock(Path folder, FileChannel channel) {
-        this.folder = folder;
+    private DirectoryLock(Path directory, FileChannel channel) {
+        this.directory = directory;
         this.channel = channel;
     }
 
@@ -41,9 +41,9 @@ public final class DirectoryLock implements AutoCloseable {
      * @throws DirectoryInUseException if the directory is already locked
      * @throws IOException if the directory cannot be created or written
      */
-    public static DirectoryLock take(Path folder, String holder) throws IOException {
-        create(folder);
-        Path real = folder.toRealPath();
+    public static DirectoryLock acquire(Path directory, String holder) throws IOException {
+        create(directory);
+        Path real = directory.toRealPath();
         String self = holder + ", process " + ProcessHandle.current().pid();
         String other = HELD.putIfAbsent(real, self);
         if (other != null) {
@@ -76,17 +76,17 @@ public final class DirectoryLock implements AutoCloseable {
         }
     }
 
-    private static DirectoryLock lock(Path folder, String self) throws IOException {
+    private static DirectoryLock lock(Path directory, String self) throws IOException {
         FileChannel channel = FileChannel.open(
-                folder.resolve(NAME), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+                directory.resolve(NAME), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
             FileLock lock = channel.tryLock();
             if (lock == null) {
-                throw new DirectoryInUseException(folder, text(channel));
+                throw new DirectoryInUseException(directory, text(channel));
             }
             channel.truncate(0);
             channel.write(ByteBuffer.wrap(self.getBytes(StandardCharsets.UTF_8)), 0);
-            return new DirectoryLock(folder, channel);
+            return new DirectoryLock(directory, channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -102,8 +102,8 @@ public final class DirectoryLock implements AutoCloseable {
     }
 
     /** Returns the real path of the directory. */
-    public Path folder() {
-        return folder;
+    public Path directory() {
+        return directory;
     }
 
     /**
@@ -118,13 +118,13 @@ public final class DirectoryLock implements AutoCloseable {
                 channel.close();
             } finally {
                 // Remove last, so that the OS lock is already released for the next holder in this process.
-                HELD.remove(folder);
+                HELD.remove(directory);
             }
         }
     }
 
     @Override
     public String toString() {
-        return folder + (channel.isOpen() ? " (locked)" : " (released)");
+        return directory + (channel.isOpen() ? " (locked)" : " (released)");
     }
 }

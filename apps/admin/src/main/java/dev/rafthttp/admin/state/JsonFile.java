@@ -33,10 +33,10 @@ public final class JsonFile {
     /**
      * Reads the file, or returns empty if it does not exist.
      *
-     * @param understand converts the object; may throw the unchecked exceptions of Gson and the ID and URL parsers
+     * @param parser converts the object; may throw the unchecked exceptions of Gson and the ID and URL parsers
      * @throws StateFileException if the file is unreadable or invalid
      */
-    public <T> Optional<T> read(Function<JsonObject, T> understand) {
+    public <T> Optional<T> read(Function<JsonObject, T> parser) {
         try {
             if (!Files.exists(file)) {
                 return Optional.empty();
@@ -50,10 +50,10 @@ public final class JsonFile {
                 content = in.readNBytes(MAX_BYTES + 1);
             }
             if (content.length > MAX_BYTES) {
-                throw new IOException("it has more than " + MAX_BYTES + " bytes");
+                throw new IOException("file exceeds the limit of " + MAX_BYTES + " bytes");
             }
             return Optional.of(
-                    understand.apply(StrictJson.parse(ByteBuffer.wrap(content)).getAsJsonObject()));
+                    parser.apply(StrictJson.parse(ByteBuffer.wrap(content)).getAsJsonObject()));
         } catch (IOException
                 | JsonParseException
                 | IllegalStateException
@@ -62,7 +62,7 @@ public final class JsonFile {
                 | ClassCastException
                 | NullPointerException e) {
             throw new StateFileException(
-                    file, "cannot be read: " + Failures.brief(e) + "; repair it, or move it away", e);
+                    file, "cannot be read: " + Failures.brief(e) + "; repair or move the file", e);
         }
     }
 
@@ -84,7 +84,7 @@ public final class JsonFile {
         try {
             ByteBuffer bytes = ByteBuffer.wrap(Documents.text(document).getBytes(StandardCharsets.UTF_8));
             if (bytes.remaining() > MAX_BYTES) {
-                throw new IOException("it would have " + bytes.remaining() + " bytes, above the limit of " + MAX_BYTES);
+                throw new IOException("content of " + bytes.remaining() + " bytes exceeds the limit of " + MAX_BYTES + " bytes");
             }
             Path directory = file.toAbsolutePath().resolveSibling("");
             DirectoryLock.create(directory);

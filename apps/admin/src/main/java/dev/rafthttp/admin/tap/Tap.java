@@ -29,35 +29,35 @@ public final class Tap {
     public static final String PATH = "/v1/tap";
 
     /** Batching delay. One write per message and reader would dominate the cost of forwarding the message. */
-    private static final long PAUSE_MILLIS = 5;
+    private static final long BATCH_DELAY_MILLIS = 5;
 
     private static final String TEXT = "text/plain";
     private static final String UTF_8 = ";charset=utf-8";
 
-    private final Consumer<RoutedMessage> watch;
-    private final SerializedExecutor oneByOne = new SerializedExecutor();
+    private final Consumer<RoutedMessage> observer;
+    private final SerializedExecutor serializer = new SerializedExecutor();
     private final Set<TapQueue> queues = ConcurrentHashMap.newKeySet();
-    private volatile boolean isTapped;
+    private volatile boolean hasReaders;
 
     /** Creates a tap without an additional observer. */
     public Tap() {
         this(any -> {});
     }
 
-    /** @param watch receives every message before the readers; must not block */
-    public Tap(Consumer<RoutedMessage> watch) {
-        this.watch = watch;
+    /** @param observer receives every message before the readers; must not block */
+    public Tap(Consumer<RoutedMessage> observer) {
+        this.observer = observer;
     }
 
     /** Publishes an ungrouped message to the readers. */
-    public void saw(Message message) {
-        saw(RoutedMessage.of(message));
+    public void observe(Message message) {
+        observe(RoutedMessage.of(message));
     }
 
     /** Publishes a message to the readers. Thread-safe and non-blocking. */
-    public void saw(RoutedMessage message) {
-        watch.accept(message);
-        if (isTapped) {
+    public void observe(RoutedMessage message) {
+        observer.accept(message);
+        if (hasReaders) {
             queues.forEach(queue -> queue.add(message));
         }
     }
@@ -66,11 +66,11 @@ public final class Tap {
      * Returns an executor that formats pages after the batching delay. Tasks are serialized, so all readers together
      * use at most one core.
      */
-    private Executor pageMaker(Components server) {
+    private Executor pageExecutor(Components server) {
         return task -> server.getScheduler()
                 .schedule(
-                        () -> server.getExecutor().execute(() -> oneByOne.execute(task)),
-                        PAUSE_MILLIS,
+                        () -> server.getExecutor().execute(() -> serializer.execute(task)),
+                        BATCH_DELAY_MILLIS,
                         TimeUnit.MILLISECONDS);
     }
 
@@ -90,12 +90,12 @@ public final class Tap {
             return;
         }
         boolean json = type.get().equals(MessageJson.CONTENT_TYPE);
-        if (!Json.begins(request, response, callback, json ? MessageJson.CONTENT_TYPE : TEXT + UTF_8)) {
+        if (!Json.startStream(request, response, callback, json ? MessageJson.CONTENT_TYPE : TEXT + UTF_8)) {
             return;
         }
         TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT);
         PagedResponse paged = new PagedResponse(
-                request, response, callback, queue, pageMaker(request.getComponents()), over -> remove(queue));
+                request, response, callback, queue, pageExecutor(request.getComponents()), completed -> remove(queue));
         queue.reader(paged);
         add(queue);
         paged.open();
@@ -103,12 +103,12 @@ public final class Tap {
 
     private synchronized void add(TapQueue queue) {
         queues.add(queue);
-        isTapped = true;
+        hasReaders = true;
     }
 
     private synchronized void remove(TapQueue queue) {
         queues.remove(queue);
-        isTapped = !queues.isEmpty();
+        hasReaders = !queues.isEmpty();
     }
 
     /** Completes all open responses. */

@@ -35,7 +35,7 @@ record TapFilter(
         unknown.removeAll(NAMES);
         if (!unknown.isEmpty()) {
             throw new IllegalArgumentException(
-                    "query parameter " + String.join(", ", unknown) + ": expected from, to, group or type");
+                    "unknown query parameter " + String.join(", ", unknown) + "; supported: from, to, group, type");
         }
         return new TapFilter(
                 id(query.getValue("from")),
@@ -62,11 +62,11 @@ record TapFilter(
             return MessageType.valueOf(name);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "type " + name + ": expected a message type of raftpb, such as MsgApp", e);
+                    "unknown message type " + name + "; use a raftpb type such as MsgApp", e);
         }
     }
 
-    boolean shows(RoutedMessage routed) {
+    boolean matches(RoutedMessage routed) {
         return (from.isEmpty() || from.getAsLong() == routed.from())
                 && (to.isEmpty() || to.getAsLong() == routed.to())
                 && (group.isEmpty() || group.getAsLong() == routed.group())

@@ -17,7 +17,7 @@ enum TapLine {
 
         @Override
         String missed(long messages) {
-            return "… " + messages + " messages missed: they came faster than they were read";
+            return "… " + messages + " messages missed: reader too slow";
         }
     },
     /** One JSON object per line, containing the entire message. */

@@ -22,7 +22,7 @@ final class TapQueue implements PagedResponse.Pages {
 
     private final TapFilter filter;
     private final TapLine line;
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final ArrayDeque<QueuedMessage> queue = new ArrayDeque<>();
     private long bytes;
 
     /** Messages dropped since the last enqueued message. */
@@ -31,7 +31,7 @@ final class TapQueue implements PagedResponse.Pages {
     private volatile @Nullable PagedResponse reader;
 
     /** A queued message and the number of messages dropped immediately before it. */
-    private record Waiting(Instant time, RoutedMessage message, long missedBefore) {}
+    private record QueuedMessage(Instant time, RoutedMessage message, long missedBefore) {}
 
     TapQueue(TapFilter filter, TapLine line) {
         this.filter = filter;
@@ -45,17 +45,17 @@ final class TapQueue implements PagedResponse.Pages {
 
     /** Enqueues a message if it matches the filter. */
     void add(RoutedMessage message) {
-        if (!filter.shows(message)) {
+        if (!filter.matches(message)) {
             return;
         }
         int size = DecodedSize.weight(message.message());
         synchronized (this) {
-            if (waiting.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !waiting.isEmpty())) {
+            if (queue.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !queue.isEmpty())) {
                 // No signal needed: the queued messages have already triggered the page that reports this drop.
                 missed++;
                 return;
             }
-            waiting.add(new Waiting(Instant.now(), message, missed));
+            queue.add(new QueuedMessage(Instant.now(), message, missed));
             missed = 0;
             bytes += size;
         }
@@ -67,17 +67,17 @@ final class TapQueue implements PagedResponse.Pages {
 
     @Override
     public byte[] next() {
-        List<Waiting> page;
+        List<QueuedMessage> page;
         long missedSince;
         synchronized (this) {
-            page = new ArrayList<>(waiting);
-            waiting.clear();
+            page = new ArrayList<>(queue);
+            queue.clear();
             bytes = 0;
             missedSince = missed;
             missed = 0;
         }
         StringBuilder lines = new StringBuilder();
-        for (Waiting each : page) {
+        for (QueuedMessage each : page) {
             appendMissed(lines, each.missedBefore());
             lines.append(line.of(each.time(), each.message())).append('\n');
         }

@@ -139,7 +139,7 @@ const SENTENCES = {
   ],
   "lane-detached": (e, name) => ["warn", `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} was lost${e.reason ? `: ${e.reason}` : ""}`],
   "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}${e.total > 1 ? `, ${count(e.total)} times` : ""}: ${e.reason}`],
-  "safety-violation": (e) => ["bad", `Raft's ${e.property} is violated: ${e.description}`],
+  "safety-violation": (e) => ["bad", `Raft's ${e.property} violated: ${e.description}`],
   "duplicate-member": (e, name) => ["bad", `Two processes are ${name(e.from)}: ${e.reason}`],
 };
 

@@ -37,6 +37,6 @@ class DurationsTest {
     void shouldRejectAnythingElse(String text) {
         assertThatThrownBy(() -> Durations.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith("expected ");
+                .hasMessageMatching("expected a duration .*|duration exceeds .*");
     }
 }

@@ -32,7 +32,7 @@ public class LastEventIdFuzzTest {
         try {
             page = new String(LOG.pages(id).next(), StandardCharsets.UTF_8);
         } catch (IllegalArgumentException refused) {
-            assertThat(refused).hasMessageContaining("expected the id of an event");
+            assertThat(refused).hasMessageContaining("expected an event ID");
             return;
         }
         assertThat(page)
@@ -47,7 +47,7 @@ public class LastEventIdFuzzTest {
 
     private static EventLog log() {
         EventLog log = new EventLog();
-        EventLog.Buffer buffer = log.keepingAll();
+        EventLog.Buffer buffer = log.newBuffer();
         for (int i = 0; i < EVENTS; i++) {
             buffer.add("happened", Map.of("ok", true));
         }

@@ -29,7 +29,7 @@ class ApiServerTest {
     private final class Refusing extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
-            Rejections.refuse(request, response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "closing");
+            Rejections.reject(request, response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "closing");
             asked.countDown();
             return true;
         }

@@ -30,7 +30,7 @@ class ApiTokenTest {
     @ParameterizedTest
     @ValueSource(strings = {"Bearer s3cret", "bearer s3cret", "Bearer  s3cret "})
     void shouldTakeTheWholeToken(String authorization) throws Exception {
-        assertThat(new ApiToken(TokenFile.read(file())).isCarriedBy(authorization))
+        assertThat(new ApiToken(TokenFile.read(file())).matches(authorization))
                 .isTrue();
     }
 
@@ -50,7 +50,7 @@ class ApiTokenTest {
                 "s3cret"
             })
     void shouldRefuseAnythingElse(String authorization) throws Exception {
-        assertThat(new ApiToken(TokenFile.read(file())).isCarriedBy(authorization))
+        assertThat(new ApiToken(TokenFile.read(file())).matches(authorization))
                 .isFalse();
     }
 
@@ -59,14 +59,14 @@ class ApiTokenTest {
         ApiToken token = new ApiToken(TokenFile.read(file()));
 
         Files.writeString(folder.resolve("token"), "new\n");
-        assertThat(token.isCarriedBy("Bearer new")).isTrue();
-        assertThat(token.isCarriedBy("Bearer s3cret")).isFalse();
+        assertThat(token.matches("Bearer new")).isTrue();
+        assertThat(token.matches("Bearer s3cret")).isFalse();
 
         Files.writeString(folder.resolve("token"), "\n");
-        assertThat(token.isCarriedBy("Bearer new"))
-                .as("the last one, while the file has none")
+        assertThat(token.matches("Bearer new"))
+                .as("previous token stays valid while the file is empty")
                 .isTrue();
-        assertThat(token.isCarriedBy("Bearer ")).isFalse();
+        assertThat(token.matches("Bearer ")).isFalse();
     }
 
     private LogLines start(String mode) throws Exception {
@@ -84,7 +84,7 @@ class ApiTokenTest {
     @ValueSource(strings = {"rw-r--r--", "rw-----w-", "rw-rw----", "rwxrwxrwx"})
     void shouldWarnWhenOthersMayUseItsFile(String mode) throws Exception {
         try (LogLines lines = start(mode)) {
-            assertThat(lines.texts()).singleElement().asString().contains("has mode " + mode + ", so other users");
+            assertThat(lines.texts()).singleElement().asString().contains("has mode " + mode + ", which lets other local users");
         }
     }
 

@@ -96,7 +96,7 @@ class CrowdedApiTest {
         HttpResponse<String> refused = get("/last");
 
         assertThat(refused.statusCode()).isEqualTo(503);
-        assertThat(refused.body()).contains("/last has 2 readers already");
+        assertThat(refused.body()).contains("too many readers of /last (limit 2)");
         assertThat(get("/").statusCode()).isEqualTo(200);
     }
 

@@ -80,7 +80,7 @@ class WebGuardTest {
 
         assertThat(respond("Host: " + host))
                 .startsWith("HTTP/1.1 403 ")
-                .contains("Host \\\"" + host.replace(":80", "") + "\\\": expected localhost")
+                .contains("Host \\\"" + host.replace(":80", "") + "\\\" is not allowed")
                 .doesNotContainIgnoringCase("Access-Control");
         assertThat(reached).hasValue(0);
     }
@@ -92,7 +92,7 @@ class WebGuardTest {
 
         assertThat(respond("Host: 127.0.0.1", "Origin: " + origin))
                 .startsWith("HTTP/1.1 403 ")
-                .contains("Origin \\\"" + origin + "\\\": expected none")
+                .contains("not allowed: Origin \\\"" + origin + "\\\"")
                 .doesNotContainIgnoringCase("Access-Control");
         assertThat(reached).hasValue(0);
     }

@@ -41,7 +41,7 @@ class DiagnosisTest extends ObserverFixture {
         setLinks(B, false);
         setLinks(C, false);
         pass(12_000);
-        observer.heard(A);
+        observer.markAlive(A);
         diagnosis.noNode();
 
         assertThat(problems())
@@ -60,7 +60,7 @@ class DiagnosisTest extends ObserverFixture {
         pass(6_000);
         commit(0, A, 2, 10, B);
 
-        assertThat(problems()).containsExactly("c does not respond", "c is behind by 5 entries, 6.0 s");
+        assertThat(problems()).containsExactly("c is not responding", "c is behind by 5 entries, 6.0 s");
     }
 
     @Test
@@ -78,8 +78,8 @@ class DiagnosisTest extends ObserverFixture {
                 .containsExactly(new Problem(
                         "limits_differ",
                         "warning",
-                        "a accepts messages of up to 1000 bytes, and b of up to 500: set the same --max-message-bytes"
-                                + " on both"));
+                        "Message size limits differ between a (1000 bytes) and b (500 bytes): set the same"
+                                + " --max-message-bytes on both"));
     }
 
     @Test
@@ -110,6 +110,6 @@ class DiagnosisTest extends ObserverFixture {
         assertThat(observer.status().leader()).contains(A);
         assertThat(observer.status().term()).contains(7L);
         assertThat(problems())
-                .startsWith("No quorum: 1 of 3 voters connected", "b does not respond", "c does not respond");
+                .startsWith("No quorum: 1 of 3 voters connected", "b is not responding", "c is not responding");
     }
 }

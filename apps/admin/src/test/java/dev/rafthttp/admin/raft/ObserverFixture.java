@@ -30,12 +30,12 @@ abstract class ObserverFixture {
 
     /** Creates an observer. If {@code self} is present, only that member's links are observed. */
     final RaftObserver observer(Optional<MemberId> self) {
-        RaftObserver made = new RaftObserver(self, () -> now);
+        RaftObserver created = new RaftObserver(self, () -> now);
         links.clear();
         for (MemberId from : ALL) {
             for (MemberId to : ALL) {
                 if (!from.equals(to) && self.map(List.of(from, to)::contains).orElse(true)) {
-                    PeerListener link = made.linksOf(from).forPeer(to);
+                    PeerListener link = created.linksOf(from).forPeer(to);
                     link.started(() -> status(to));
                     links.put(List.of(from, to), link);
                 }
@@ -43,7 +43,7 @@ abstract class ObserverFixture {
         }
         links.values().forEach(link -> link.activeChanged(true));
         pass(60_000);
-        return made;
+        return created;
     }
 
     static PeerStatus status(MemberId peer) {
@@ -91,16 +91,16 @@ abstract class ObserverFixture {
     }
 
     final void send(long group, MemberId from, MemberId to, Message.Builder message) {
-        observer.saw(group, from.value(), to.value(), message.build());
+        observer.observe(group, from.value(), to.value(), message.build());
     }
 
     /** Simulates the leader replicating and committing an entry that the given followers acknowledge. */
-    final void commit(long group, MemberId leader, long term, long index, MemberId... confirming) {
+    final void commit(long group, MemberId leader, long term, long index, MemberId... acknowledging) {
         List<MemberId> others =
                 ALL.stream().filter(each -> !each.equals(leader)).toList();
         others.forEach(to -> send(group, leader, to, message(MsgApp, term).setCommit(index - 1)));
         others.forEach(to -> send(group, leader, to, message(MsgApp, term).setCommit(index)));
-        for (MemberId follower : confirming) {
+        for (MemberId follower : acknowledging) {
             send(group, follower, leader, message(MsgAppResp, term).setIndex(index));
         }
     }

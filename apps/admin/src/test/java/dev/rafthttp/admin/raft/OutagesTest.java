@@ -69,7 +69,7 @@ class OutagesTest extends ObserverFixture {
         setLinks(B, false);
         setLinks(C, false);
         pass(100);
-        observer.heard(A);
+        observer.markAlive(A);
 
         assertThat(observer.status().outages())
                 .extracting(Outage::member, Outage::from)

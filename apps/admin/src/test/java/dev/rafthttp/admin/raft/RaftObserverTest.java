@@ -171,7 +171,7 @@ class RaftObserverTest extends ObserverFixture {
         setLinks(C, false);
         for (int term = 7; term <= 108; term++) {
             pass(1_000);
-            observer.heard(A);
+            observer.markAlive(A);
             send(A, B, message(MsgVote, term));
         }
 
@@ -291,7 +291,7 @@ class RaftObserverTest extends ObserverFixture {
         long[] numbers = {0, 1, 2, 3, 4, 1_000, Long.MAX_VALUE, -1};
         for (int i = 0; i < 20_000; i++) {
             pass(random.nextInt(50) == 0 ? 11_000 : random.nextInt(200));
-            observer.saw(
+            observer.observe(
                     random.nextInt(2),
                     random.nextInt(20) == 0 ? random.nextInt(200) : 0xa + random.nextInt(3),
                     random.nextInt(5) == 0 ? random.nextInt(200) : 0xa + random.nextInt(3),
@@ -317,8 +317,8 @@ class RaftObserverTest extends ObserverFixture {
             pass(100);
             long before = threads.getCurrentThreadAllocatedBytes();
             for (long group = 0; group < 10_000; group++) {
-                observer.saw(group, 0xa, 0xb, heartbeat);
-                observer.saw(group, 0xb, 0xa, response);
+                observer.observe(group, 0xa, 0xb, heartbeat);
+                observer.observe(group, 0xb, 0xa, response);
             }
             least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
         }

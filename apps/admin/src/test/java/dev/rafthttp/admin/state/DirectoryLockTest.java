@@ -29,7 +29,7 @@ class DirectoryLockTest {
         private Holder() {}
 
         public static void main(String[] args) throws IOException {
-            try (DirectoryLock lock = DirectoryLock.take(Path.of(args[0]), "the holder")) {
+            try (DirectoryLock lock = DirectoryLock.acquire(Path.of(args[0]), "the holder")) {
                 System.out.println(lock);
                 while (System.in.read() >= 0) {
                     // Discard input until EOF.
@@ -40,16 +40,16 @@ class DirectoryLockTest {
 
     @Test
     void shouldNameTheFolderAndTheHolderWhenThisProcessHasIt() throws IOException {
-        Path made = folder.resolve("a/b");
-        try (DirectoryLock held = DirectoryLock.take(made, "the sidecar of member a")) {
+        Path nested = folder.resolve("a/b");
+        try (DirectoryLock held = DirectoryLock.acquire(nested, "the sidecar of member a")) {
             // Try twice: a failed attempt must not release the lock.
             for (int attempt = 0; attempt < 2; attempt++) {
                 assertThatExceptionOfType(DirectoryInUseException.class)
-                        .isThrownBy(() -> DirectoryLock.take(made, "the sidecar of member b"))
-                        .withMessage(held.folder() + " is in use by the sidecar of member a, " + SELF);
+                        .isThrownBy(() -> DirectoryLock.acquire(nested, "the sidecar of member b"))
+                        .withMessage(held.directory() + " is in use by the sidecar of member a, " + SELF);
             }
         }
-        DirectoryLock.take(made, "the sidecar of member b").close();
+        DirectoryLock.acquire(nested, "the sidecar of member b").close();
     }
 
     private ChildProcess holder() {
@@ -58,7 +58,7 @@ class DirectoryLockTest {
 
     @Test
     void shouldLeaveTheFolderToOtherProcessesWhenClosed() throws IOException {
-        DirectoryLock closed = DirectoryLock.take(folder, "the first");
+        DirectoryLock closed = DirectoryLock.acquire(folder, "the first");
         closed.close();
         assertThat(closed).hasToString(folder.toRealPath() + " (released)");
 
@@ -70,14 +70,14 @@ class DirectoryLockTest {
 
     @Test
     void shouldNotEndTheNextHoldersLockWhenClosedTwice() throws IOException {
-        DirectoryLock first = DirectoryLock.take(folder, "the first");
+        DirectoryLock first = DirectoryLock.acquire(folder, "the first");
         first.close();
-        try (DirectoryLock next = DirectoryLock.take(folder, "the next")) {
+        try (DirectoryLock next = DirectoryLock.acquire(folder, "the next")) {
             first.close();
 
             assertThatExceptionOfType(DirectoryInUseException.class)
-                    .isThrownBy(() -> DirectoryLock.take(folder, "the third"))
-                    .withMessage(next.folder() + " is in use by the next, " + SELF);
+                    .isThrownBy(() -> DirectoryLock.acquire(folder, "the third"))
+                    .withMessage(next.directory() + " is in use by the next, " + SELF);
         }
     }
 
@@ -86,10 +86,10 @@ class DirectoryLockTest {
     void shouldBeInUseOrFreeWhenItIsTakenWhileItIsClosed() throws Exception {
         ExecutorService closing = Executors.newSingleThreadExecutor();
         try {
-            DirectoryLock held = DirectoryLock.take(folder, "the first");
+            DirectoryLock held = DirectoryLock.acquire(folder, "the first");
             for (int round = 0; round < ROUNDS; round++) {
                 Future<?> closed = closing.submit(closer(held));
-                held = takenAsSoonAsPossible();
+                held = acquireWhenFree();
                 closed.get();
             }
             held.close();
@@ -105,10 +105,10 @@ class DirectoryLockTest {
         };
     }
 
-    private DirectoryLock takenAsSoonAsPossible() throws IOException {
+    private DirectoryLock acquireWhenFree() throws IOException {
         while (true) {
             try {
-                return DirectoryLock.take(folder, "the next");
+                return DirectoryLock.acquire(folder, "the next");
             } catch (DirectoryInUseException notYet) {
                 Thread.onSpinWait();
             }
@@ -122,20 +122,20 @@ class DirectoryLockTest {
             assertThat(out.readLine()).endsWith(" (locked)");
 
             assertThatExceptionOfType(DirectoryInUseException.class)
-                    .isThrownBy(() -> DirectoryLock.take(folder, "the next"))
+                    .isThrownBy(() -> DirectoryLock.acquire(folder, "the next"))
                     .withMessage(folder.toRealPath() + " is in use by the holder, process " + holder.pid());
         }
         // Killing the holder released the lock.
-        DirectoryLock.take(folder, "the next").close();
+        DirectoryLock.acquire(folder, "the next").close();
     }
 
     @Test
     void shouldKnowTheFolderAgainWhenItIsReachedByASymbolicLink() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
-        try (DirectoryLock held = DirectoryLock.take(link, "the first")) {
-            assertThat(held.folder()).isEqualTo(folder.resolve("real").toRealPath());
+        try (DirectoryLock held = DirectoryLock.acquire(link, "the first")) {
+            assertThat(held.directory()).isEqualTo(folder.resolve("real").toRealPath());
             assertThatExceptionOfType(DirectoryInUseException.class)
-                    .isThrownBy(() -> DirectoryLock.take(folder.resolve("real"), "the second"));
+                    .isThrownBy(() -> DirectoryLock.acquire(folder.resolve("real"), "the second"));
         }
     }
 
@@ -144,7 +144,7 @@ class DirectoryLockTest {
         Path file = Files.createFile(folder.resolve("file"));
 
         assertThatExceptionOfType(IOException.class)
-                .isThrownBy(() -> DirectoryLock.take(file.resolve("below"), "the first"))
+                .isThrownBy(() -> DirectoryLock.acquire(file.resolve("below"), "the first"))
                 .withMessageContaining(file.toString());
     }
 }

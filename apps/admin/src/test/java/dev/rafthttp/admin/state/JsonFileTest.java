@@ -48,7 +48,7 @@ class JsonFileTest {
     void shouldNeitherReadNorWriteAFileAboveTheLimit() throws IOException {
         JsonFile file = new JsonFile(Files.write(folder.resolve("peers.json"), new byte[(1 << 20) + 1]));
 
-        assertThatThrownBy(() -> file.read(json -> json)).hasMessageContaining("more than 1048576 bytes");
+        assertThatThrownBy(() -> file.read(json -> json)).hasMessageContaining("limit of 1048576 bytes");
         assertThatThrownBy(() -> file.write(new Content("x".repeat(1 << 20)))).hasMessageContaining("limit of 1048576");
     }
 

@@ -48,12 +48,12 @@ public class ApiOptions {
     public final ApiSettings settings() {
         URI url = Objects.requireNonNull(listen);
         if (url.getScheme().equals(SidecarAddress.UNIX)) {
-            if (!ApiServer.takesSocket(Path.of(url.getPath()).resolveSibling(""))) {
+            if (!ApiServer.canHoldSocket(Path.of(url.getPath()).resolveSibling(""))) {
                 throw OptionException.because(
                         LISTEN_NODE,
                         url,
                         "the socket directory must exist and its path must not exceed "
-                                + ApiServer.MAX_UNIX_FOLDER_BYTES + " bytes");
+                                + ApiServer.MAX_UNIX_DIRECTORY_BYTES + " bytes");
             }
         } else if (token == null && !HttpUrl.isLoopback(url)) {
             throw OptionException.because(LISTEN_NODE, url, "a non-loopback address requires " + TOKEN_FILE);

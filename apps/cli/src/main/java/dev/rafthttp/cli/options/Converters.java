@@ -66,7 +66,7 @@ public final class Converters {
         try {
             return HttpUrl.parsePeer(text.strip());
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("expected " + HttpUrl.EXPECTED_OF_PEER + "; " + e.getMessage(), e);
+            throw new IllegalArgumentException("expected " + HttpUrl.PEER_SYNTAX + "; " + e.getMessage(), e);
         }
     }
 

@@ -189,7 +189,7 @@ public final class SidecarArguments {
                 transportSettings(cluster).with(builder -> builder.remotePolicy(remotes)),
                 api,
                 callback(listeners),
-                directories.storage(Directories.usual(self, "state"), state -> Directories.usual(self, "snapshots")),
+                directories.storage(Directories.defaultPath(self, "state"), state -> Directories.defaultPath(self, "snapshots")),
                 Optional.ofNullable(directories.snapshotSourceDir),
                 transport.grace(),
                 testing.experiment());

@@ -58,7 +58,7 @@ public final class RelayFaults {
 
     /** Whether a snapshot with its data is lost. */
     public boolean loses(Message snapshot, MemberId sender) {
-        return faults.loses(RoutedMessage.of(snapshot), new FromSender(sender));
+        return faults.dropsSnapshot(RoutedMessage.of(snapshot), new FromSender(sender));
     }
 
     /** The sender decides about the way, and not the message's {@code from}. */

@@ -94,7 +94,7 @@ final class Crossing implements RaftCallback, PostForwarder {
     private boolean validate(Envelope envelope) {
         Message message = envelope.message();
         if (!WireTypes.areWrong(message)) {
-            traffic.tap().saw(message);
+            traffic.tap().observe(message);
             return true;
         }
         traffic.of(envelope.peer(), proxied).dropped(message.getType(), "malformed");
@@ -113,7 +113,7 @@ final class Crossing implements RaftCallback, PostForwarder {
         if (proxy == null) {
             traffic.of(sender, proxied).dropped(message.getType(), "no_proxy");
         } else {
-            traffic.raft().saw(0, sender.value(), proxied.value(), message);
+            traffic.raft().observe(0, sender.value(), proxied.value(), message);
         }
         return proxy;
     }

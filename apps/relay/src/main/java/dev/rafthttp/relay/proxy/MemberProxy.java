@@ -125,7 +125,7 @@ public final class MemberProxy implements AutoCloseable {
     /** A request in the name of a member behind an uplink only shows that its relay runs. */
     private void heard(MemberId sender, Traffic traffic) {
         if (topology.isDirect(sender)) {
-            traffic.raft().heard(sender);
+            traffic.raft().markAlive(sender);
         }
     }
 

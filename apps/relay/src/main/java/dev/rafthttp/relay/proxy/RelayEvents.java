@@ -82,10 +82,10 @@ public final class RelayEvents implements Coupling.Listener {
     public RelayEvents(EventLog log, Topology topology, Coalescer.Later later) {
         this.topology = topology;
         this.later = later;
-        members = log.keepingAll();
-        lanes = log.keepingAll();
-        snapshots = log.keepingAll();
-        EventLog.Buffer refused = log.keepingNewest();
+        members = log.newBuffer();
+        lanes = log.newBuffer();
+        snapshots = log.newBuffer();
+        EventLog.Buffer refused = log.newLatestOnlyBuffer();
         refusals = new Coalescer<>(
                 TOLD_EVERY.toMillis(),
                 (refusal, count, total, reason) -> refused.add(

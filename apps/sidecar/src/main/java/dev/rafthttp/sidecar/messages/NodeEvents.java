@@ -62,12 +62,12 @@ public final class NodeEvents {
     public NodeEvents(EventLog log, MemberId member, MemberNames names) {
         this.member = member;
         this.names = names;
-        snapshots = log.keepingAll(SNAPSHOT_END_EVENTS);
-        activity = log.keepingAll();
-        others = log.keepingAll();
-        outages = log.keepingNewest();
-        progress = log.keepingNewest();
-        drops = log.keepingNewest();
+        snapshots = log.newBuffer(SNAPSHOT_END_EVENTS);
+        activity = log.newBuffer();
+        others = log.newBuffer();
+        outages = log.newLatestOnlyBuffer();
+        progress = log.newLatestOnlyBuffer();
+        drops = log.newLatestOnlyBuffer();
     }
 
     /** A peer cannot be reached. Called once per outage, and again while messages are lost, at most once per second. */

@@ -126,12 +126,12 @@ public final class Outgoing {
      *     removed
      */
     boolean send(RoutedMessage routed, List<Envelope> unflushed) {
-        raft.saw(routed.group(), member.value(), routed.to(), routed.message());
+        raft.observe(routed.group(), member.value(), routed.to(), routed.message());
         Envelope envelope = routed.toEnvelope();
         unflushed.add(envelope);
         boolean isQueued = faults == null ? transport.enqueue(envelope) : enqueueWith(faults, routed, envelope);
         if (isQueued) {
-            tap.saw(routed);
+            tap.observe(routed);
         }
         return isQueued;
     }
@@ -154,7 +154,7 @@ public final class Outgoing {
 
     /** Returns whether a fault rule drops a large snapshot, which has then been reported. */
     public boolean isLostToFault(RoutedMessage snapshot) {
-        return faults != null && faults.loses(snapshot, pathToPeer(snapshot));
+        return faults != null && faults.dropsSnapshot(snapshot, pathToPeer(snapshot));
     }
 
     /** Tells a group at a peer that the node has dropped its messages. */
@@ -191,8 +191,8 @@ public final class Outgoing {
 
     /** Shows the tap a message that is sent with its data, on a connection of its own. */
     public void sending(RoutedMessage routed) {
-        raft.saw(routed.group(), member.value(), routed.to(), routed.message());
-        tap.saw(routed);
+        raft.observe(routed.group(), member.value(), routed.to(), routed.message());
+        tap.observe(routed);
     }
 
     /** Counts a post of the node until it is complete. */

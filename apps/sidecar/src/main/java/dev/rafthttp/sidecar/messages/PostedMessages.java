@@ -216,7 +216,7 @@ final class PostedMessages {
 
     /** Responds with an error, and with the counts, because the messages before the error have been sent. */
     void refuse(int status, String error) {
-        Rejections.refuse(request, response, callback, status, account(Optional.of(error)));
+        Rejections.reject(request, response, callback, status, account(Optional.of(error)));
     }
 
     /**

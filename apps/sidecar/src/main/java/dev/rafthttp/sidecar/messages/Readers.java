@@ -60,7 +60,7 @@ public final class Readers implements NodeLink {
     /** Negotiates the format. Returns empty if the response is already complete. */
     private static Optional<MessageBatch> begin(Request request, Response response, Callback callback) {
         return AcceptHeader.negotiate(request, response, callback, FrameBatch.CONTENT_TYPE, MessageJson.CONTENT_TYPE)
-                .filter(type -> Json.begins(request, response, callback, type))
+                .filter(type -> Json.startStream(request, response, callback, type))
                 .map(type -> type.equals(FrameBatch.CONTENT_TYPE) ? new FrameBatch() : new JsonBatch());
     }
 

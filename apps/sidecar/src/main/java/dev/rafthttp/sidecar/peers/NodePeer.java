@@ -57,9 +57,9 @@ public record NodePeer(MemberId id, List<URI> urls, Dialect dialect) {
     static NodePeer read(MemberId id, JsonFields fields, Dialect usual) {
         fields.only("id", "urls", "dialect");
         fields.optional("id", "\"" + id + "\", as in the path", checked(text -> text, id.toString()::equals));
-        List<URI> urls = fields.list("urls", HttpUrl.EXPECTED_OF_PEER, HttpUrl::parsePeer);
+        List<URI> urls = fields.list("urls", HttpUrl.PEER_SYNTAX, HttpUrl::parsePeer);
         if (urls.isEmpty() && fields.isValid()) {
-            fields.reject("urls", "at least one " + HttpUrl.EXPECTED_OF_PEER);
+            fields.reject("urls", "at least one " + HttpUrl.PEER_SYNTAX);
         }
         return new NodePeer(
                 id,

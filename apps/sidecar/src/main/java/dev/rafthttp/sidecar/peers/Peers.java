@@ -65,7 +65,7 @@ public final class Peers {
                 (id, json) -> checkDialect(NodePeer.parse(id, json, usual)),
                 Function.identity());
         this.changes = file.read();
-        file.warnOfRemoved(changes, configured.stream().map(NodePeer::id).toList());
+        file.warnAboutRemoved(changes, configured.stream().map(NodePeer::id).toList());
         if (!changes.isWhole()) {
             configured.forEach(peer -> peers.put(peer.id().value(), peer));
         }

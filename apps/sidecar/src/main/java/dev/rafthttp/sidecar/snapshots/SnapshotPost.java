@@ -200,7 +200,7 @@ final class SnapshotPost implements RequestBody.Sink, NodeFrameDecoder.Sink {
     }
 
     void reject(int status, String error) {
-        RejectionLog.refused(request, status, error);
+        RejectionLog.record(request, status, error);
         respondEarly(status, Json.errorOf(error));
     }
 

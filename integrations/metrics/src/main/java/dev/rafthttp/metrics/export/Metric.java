@@ -20,7 +20,7 @@ enum Metric {
             COUNTER,
             "etcd_network_disconnected_peers_total",
             Labels.LOCAL_REMOTE,
-            "Times that the peer stopped being active"),
+            "Disconnections from the peer"),
     PEER_SENT_BYTES(
             COUNTER,
             "etcd_network_peer_sent_bytes_total",
@@ -70,7 +70,7 @@ enum Metric {
             COUNTER,
             "rafthttp_unknown_peer_messages_total",
             Labels.LOCAL,
-            "Messages dropped because the addressee is not a peer"),
+            "Messages dropped because the recipient is not a known peer"),
     IN_DOUBT_MESSAGES(
             COUNTER,
             "rafthttp_in_doubt_messages_total",
@@ -114,12 +114,12 @@ enum Metric {
             COUNTER,
             "rafthttp_impersonations_total",
             Labels.PEER,
-            "Requests rejected because they had the ID of the peer but not its certificate"),
+            "Requests rejected for using the peer's ID without its certificate"),
     CLOCK_DIFFERENCE(
             GAUGE,
             "rafthttp_clock_difference_seconds",
             Labels.PEER,
-            "How far the clock of the peer was ahead at the last probe; 0 if unknown"),
+            "Peer clock offset at the last probe, positive if ahead; 0 if unknown"),
     SNAPSHOT_RATE(
             GAUGE,
             "rafthttp_snapshot_bytes_per_second",
@@ -129,7 +129,7 @@ enum Metric {
             GAUGE,
             "rafthttp_snapshot_remaining_seconds",
             Labels.DIRECTION,
-            "Estimated time until the last snapshot transfer ends; 0 if unknown"),
+            "Estimated time until all snapshot transfers complete; 0 if unknown"),
     SNAPSHOT_RETRIES(
             COUNTER,
             "rafthttp_snapshot_retries_total",

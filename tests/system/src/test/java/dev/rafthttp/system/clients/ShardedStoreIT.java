@@ -161,7 +161,7 @@ class ShardedStoreIT {
             assertThat(safety.get("messages").getAsLong()).isGreaterThan(GROUPS);
             // The log also has the time before the restart.
             assertThat(Files.readString(folder.resolve(member.id()).resolve("sidecar.log")))
-                    .doesNotContain(" is violated: ");
+                    .doesNotContain(" violated: ");
         }
     }
 
