@@ -112,8 +112,7 @@ class MembershipTest {
             assertThat(log.warnings())
                     .singleElement()
                     .asString()
-                    .contains(
-                            "member a is recorded as removed", "members.json", "restored from a backup");
+                    .contains("member a is recorded as removed", "members.json", "restored from a backup");
         }
     }
 

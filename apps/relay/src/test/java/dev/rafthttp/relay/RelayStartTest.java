@@ -71,8 +71,8 @@ class RelayStartTest {
 
             assertThatExceptionOfType(CannotRunException.class)
                     .isThrownBy(() -> fail(options(Relays.freeUrl(), Relays.freeUrl(), Relays.freeUrl(), "state")))
-                    .withMessage("--state-dir \"" + state + "\": cannot lock the directory: "
-                            + state.toRealPath() + " is in use by the relay of cluster cafe, " + SELF);
+                    .withMessage("--state-dir \"" + state + "\": cannot lock the directory: " + state.toRealPath()
+                            + " is in use by the relay of cluster cafe, " + SELF);
         }
     }
 }

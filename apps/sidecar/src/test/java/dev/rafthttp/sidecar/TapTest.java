@@ -85,7 +85,8 @@ class TapTest extends SidecarFixture {
 
         assertThat(get(tap("?from=xyz")).body()).contains("xyz");
         assertThat(get(tap("?type=MsgNone")).body()).contains("type MsgNone");
-        assertThat(get(tap("?form=a")).body()).contains("unknown query parameter form; supported: from, to, group, type");
+        assertThat(get(tap("?form=a")).body())
+                .contains("unknown query parameter form; supported: from, to, group, type");
         assertThat(get(tap("?type=MsgNone")).statusCode()).isEqualTo(400);
     }
 

@@ -22,7 +22,8 @@ final class Endpoints {
                         MemberEndpoint.of(
                                 member.getMember(), member.getUrlsList().toArray(String[]::new)));
             } catch (IllegalArgumentException e) {
-                throw new IOException("invalid URL for member " + Long.toHexString(member.getMember()) + ": " + e.getMessage(), e);
+                throw new IOException(
+                        "invalid URL for member " + Long.toHexString(member.getMember()) + ": " + e.getMessage(), e);
             }
         }
     }

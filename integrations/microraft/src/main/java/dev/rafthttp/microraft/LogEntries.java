@@ -43,7 +43,8 @@ final class LogEntries {
             case EntryNormal -> operations.read(entry.getData());
             case EntryConfChange -> fromProto(GroupMembersUpdate.parseFrom(entry.getData()));
             default ->
-                throw new IllegalArgumentException("entry " + Long.toUnsignedString(entry.getIndex()) + " has unsupported type " + entry.getType());
+                throw new IllegalArgumentException("entry " + Long.toUnsignedString(entry.getIndex())
+                        + " has unsupported type " + entry.getType());
         };
         return models.createLogEntryBuilder()
                 .setTerm(term(entry.getTerm()))

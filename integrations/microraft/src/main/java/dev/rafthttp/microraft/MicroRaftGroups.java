@@ -226,14 +226,15 @@ public final class MicroRaftGroups implements AutoCloseable {
             long from = envelope.message().getFrom();
             MemberId owner = host.memberOf().apply(from);
             if (!owner.equals(envelope.peer())) {
-                throw new IOException(
-                        "member " + envelope.peer() + " sent a message as replica " + Long.toHexString(from) + " of group "
-                                + Long.toUnsignedString(envelope.group()) + ", which belongs to member " + owner);
+                throw new IOException("member " + envelope.peer() + " sent a message as replica "
+                        + Long.toHexString(from) + " of group " + Long.toUnsignedString(envelope.group())
+                        + ", which belongs to member " + owner);
             }
         }
 
         private IOException withoutGroup(Message message) {
-            return new IOException("member " + Long.toHexString(message.getFrom()) + " sent " + message.getType() + " without a group ID, which member " + host.id() + " requires");
+            return new IOException("member " + Long.toHexString(message.getFrom()) + " sent " + message.getType()
+                    + " without a group ID, which member " + host.id() + " requires");
         }
     }
 

@@ -10,7 +10,8 @@ final class StringOperations implements OperationCodec {
         if (operation instanceof String text) {
             return ByteString.copyFromUtf8(text);
         }
-        throw new IllegalArgumentException("operation must be a String, not " + operation.getClass().getName());
+        throw new IllegalArgumentException(
+                "operation must be a String, not " + operation.getClass().getName());
     }
 
     @Override

@@ -35,7 +35,7 @@ class ChunkUploadsTest {
     private record Upload(Message message, SnapshotSource data, CompletableFuture<Void> outcome) {}
 
     @Test
-    void shouldUploadAChunkOnlyWhenItIsLarge() throws IOException {
+    void shouldUploadOnlyLargeChunks() throws IOException {
         transport.send(TWO, request(0, LARGE - 1));
         transport.send(TWO, request(1, LARGE));
 
@@ -46,10 +46,10 @@ class ChunkUploadsTest {
     }
 
     @Test
-    void shouldSendAChunkAgainOnlyWhenItsUploadHasEnded() {
+    void shouldNotResendChunkWhileUploadIsInFlight() {
         transport.send(TWO, request(0, LARGE));
         transport.send(TWO, request(0, LARGE));
-        uploads.get(0).outcome.completeExceptionally(new IOException("on purpose"));
+        uploads.get(0).outcome.completeExceptionally(new IOException("simulated failure"));
         assertThat(uploads).hasSize(1);
 
         transport.send(TWO, request(0, LARGE));
@@ -58,7 +58,7 @@ class ChunkUploadsTest {
     }
 
     @Test
-    void shouldLetTheNewestChunkWaitWhenAnotherIsUnderWayToTheSameMember() throws IOException {
+    void shouldQueueOnlyLatestChunkWhileUploadIsInFlight() throws IOException {
         for (int chunk = 0; chunk < 10; chunk++) {
             transport.send(TWO, request(chunk, LARGE));
         }

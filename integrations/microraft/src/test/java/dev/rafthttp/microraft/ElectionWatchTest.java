@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs one member of a three-member group and simulates the others. */
 class ElectionWatchTest {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String GROUP = "group";
     private static final MemberEndpoint ONE = new MemberEndpoint(new MemberId(1));
     private static final MemberEndpoint LEADER = new MemberEndpoint(new MemberId(2));
@@ -46,24 +46,24 @@ class ElectionWatchTest {
                     .setLeaderHeartbeatTimeoutSecs(1)
                     .build())
             .setTransport(new MicroRaftTransport(mapping, message -> sent.add(message.getType()), peer -> true))
-            .setStateMachine(new Unused())
+            .setStateMachine(new NoOpStateMachine())
             .build();
 
     @Test
-    void shouldStartAnElectionWhenALeaderThatInterruptedAPreVoteFallsSilent() throws IOException {
+    void shouldStartElectionWhenLeaderTimesOutDuringStalePreVote() throws IOException {
         callback.attach(node);
         node.start().join();
         try {
-            hearFromLeaderAndAwaitPreVote();
+            sendHeartbeatAndAwaitPreVote();
             // The member is now in the leader's term, so this heartbeat does not end its pre-vote.
-            hearFromLeaderAndAwaitPreVote();
+            sendHeartbeatAndAwaitPreVote();
         } finally {
             node.terminate().join();
         }
     }
 
     @Test
-    void shouldIgnoreAFirstMessageThatArrivesAfterTheNodeHasTerminated() {
+    void shouldIgnoreFirstMessageWhenNodeIsTerminated() {
         callback.attach(node);
         node.start().join();
         node.terminate().join();
@@ -71,17 +71,17 @@ class ElectionWatchTest {
         assertThatCode(() -> process(HEARTBEAT)).doesNotThrowAnyException();
     }
 
-    private void hearFromLeaderAndAwaitPreVote() throws IOException {
+    private void sendHeartbeatAndAwaitPreVote() throws IOException {
         process(HEARTBEAT);
         // The report runs on the node's thread, so this waits for the heartbeat to be processed.
         node.getReport().join();
         sent.clear();
 
-        await().atMost(LIMIT).until(() -> sent.contains(MessageType.MsgPreVote));
+        await().atMost(TIMEOUT).until(() -> sent.contains(MessageType.MsgPreVote));
     }
 
     /** A no-op state machine; these tests commit nothing. */
-    private static final class Unused implements StateMachine {
+    private static final class NoOpStateMachine implements StateMachine {
         @Override
         public Object runOperation(long commitIndex, Object operation) {
             return operation;

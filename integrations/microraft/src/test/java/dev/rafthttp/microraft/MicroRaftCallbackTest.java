@@ -37,7 +37,7 @@ class MicroRaftCallbackTest {
     private final MicroRaftCallback callback = new MicroRaftCallback(ONE, mapping, calls::add);
 
     @Test
-    void shouldGiveTheNodeMicroRaftsMessageWhenOneComes() throws Exception {
+    void shouldDeliverConvertedMessageToNode() throws Exception {
         RaftMessage vote = random.vote(true);
         callback.attach(node());
 
@@ -51,7 +51,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldGiveTheLeaderAllResponsesAtOnceWhenAFollowerLacksEntries() throws Exception {
+    void shouldSynthesizeRejectionsWhenFollowerIsBehind() throws Exception {
         AppendEntriesFailureResponse rejection = (AppendEntriesFailureResponse) random.appendFailure(30);
         Message message = mapping.write(new MemberEndpoint(ONE), rejection);
         term = rejection.getTerm();
@@ -70,7 +70,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldGiveOnlyTheRejectionWhenTheNodeDoesNotLeadInThatTerm() throws Exception {
+    void shouldNotSynthesizeRejectionsForStaleTerm() throws Exception {
         RaftMessage rejection = random.appendFailure(30);
         term = rejection.getTerm() + 1;
         callback.attach(node());
@@ -83,7 +83,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldGiveOnlyTheRejectionWhenTheLeaderAlreadyKnowsOrNothingIsNamed() throws Exception {
+    void shouldNotSynthesizeRejectionsForDuplicateOrMissingHint() throws Exception {
         RaftMessage rejection = random.appendFailure(30);
         Message message = mapping.write(new MemberEndpoint(ONE), rejection);
         term = rejection.getTerm();
@@ -99,7 +99,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldStopAtALimitWhenARejectionNamesAbsurdIndexes() throws Exception {
+    void shouldLimitSynthesizedRejections() throws Exception {
         RaftMessage rejection = random.appendFailure(Long.MAX_VALUE);
         Message message = mapping.write(new MemberEndpoint(ONE), rejection);
         term = rejection.getTerm();
@@ -111,7 +111,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldRefuseAMessageWhenMicroRaftHasNoneOfItsType() {
+    void shouldRejectUnsupportedMessageType() {
         callback.attach(node());
         Message proposal =
                 Message.newBuilder().setType(MessageType.MsgProp).setFrom(2).build();
@@ -121,7 +121,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldSaySoWhenNoNodeIsAttached() {
+    void shouldThrowWhenNoNodeIsAttached() {
         Message vote = mapping.write(new MemberEndpoint(ONE), random.vote(true));
 
         assertThatThrownBy(() -> process(vote))
@@ -130,7 +130,7 @@ class MicroRaftCallbackTest {
     }
 
     @Test
-    void shouldEndTheNodeAndThenTellWhenTheMemberIsRemoved() {
+    void shouldTerminateNodeBeforeReportingRemoval() {
         callback.attach(node());
         RemovedMemberException cause = new RemovedMemberException(new MemberId(2), "no more");
 

@@ -78,7 +78,7 @@ class MicroRaftGroupsIT {
     }
 
     @Test
-    void shouldKeepGroupsApartWhenTheyComeAndGo() {
+    void shouldIsolateGroupsWhenGroupsAreAddedAndRemoved() {
         LongStream.rangeClosed(1, 50).forEach(group -> createGroup(group, 0x11, 0x12, 0x13));
         LongStream.rangeClosed(1, 50).forEach(group -> write(group, "first of " + group));
 
@@ -103,7 +103,7 @@ class MicroRaftGroupsIT {
     /** The large value forces a snapshot upload. Both groups' snapshots usually share a term and index. */
     @ParameterizedTest
     @ValueSource(ints = {1, 600_000})
-    void shouldGiveEachNewReplicaTheSnapshotOfItsGroupWhenTheHandlerAddsIt(int bytes) {
+    void shouldInstallSnapshotOnReplicaCreatedByHandler(int bytes) {
         for (long group = 1; group <= 2; group++) {
             createGroup(group, 0x11, 0x12);
             write(group, Long.toString(group).repeat(bytes));
@@ -126,7 +126,7 @@ class MicroRaftGroupsIT {
     }
 
     @Test
-    void shouldReplicateToAMemberAgainWhenItsReplicaReturnsWithANewId() {
+    void shouldReplicateToRecreatedReplicaWithNewId() {
         createGroup(1, 0x11, 0x12, 0x13);
         write(1, "before");
         long leader =
@@ -174,7 +174,7 @@ class MicroRaftGroupsIT {
 
     /** This example appears in docs/guides/microraft.md. */
     @Test
-    void shouldTakeMemberIdsAsReplicaIdsWhenNothingIsConfigured() {
+    void shouldUseMemberIdAsReplicaIdByDefault() {
         MemberEndpoint local = MemberEndpoint.of(0x44, FreeUrls.next().toString());
         List<MemberEndpoint> members = List.of(local);
         Register stateMachine = new Register();
@@ -196,7 +196,7 @@ class MicroRaftGroupsIT {
     }
 
     @Test
-    void shouldForgetAReplicaWhenItTerminates() {
+    void shouldRemoveTerminatedReplica() {
         createGroup(1, 0x11);
 
         member(1).node(1).orElseThrow().terminate().join();
@@ -205,7 +205,7 @@ class MicroRaftGroupsIT {
     }
 
     @Test
-    void shouldIgnoreAMessageWhenItIsFromOrForAnotherReplica() {
+    void shouldIgnoreMessagesWithMismatchedReplicaIds() {
         RaftNode node = member(1).add(1, node(1, 0x21, 0x21, 0x12, 0x13)).join();
         eventually().until(() -> member(2).transport().activePeers() == 2);
 
@@ -221,7 +221,7 @@ class MicroRaftGroupsIT {
     }
 
     @Test
-    void shouldRefuseAGroupWhenItCannotRunHere() {
+    void shouldRejectInvalidGroupAdditions() {
         createGroup(1, 0x11);
 
         assertThatThrownBy(() -> createGroup(0, 0x11)).hasMessageContaining("group ID 0 is reserved");

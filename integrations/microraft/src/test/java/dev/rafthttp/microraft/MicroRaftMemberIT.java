@@ -79,7 +79,7 @@ class MicroRaftMemberIT {
     }
 
     @Test
-    void shouldFollowTheMembersWhenOneJoinsLeadsAndOthersLeave() throws IOException {
+    void shouldUpdatePeersWhenMembershipChanges() throws IOException {
         start(1, 2, 3, 4);
         change(endpoint(4), ADD_LEARNER);
         assertAllConnected();
@@ -98,7 +98,7 @@ class MicroRaftMemberIT {
     /** Member 3 is down while the leader is added, and member 5 starts without knowing the leader. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldCatchUpWhenTheLeaderIsUnknown(boolean bySnapshot) throws IOException {
+    void shouldCatchUpWhenLeaderIsUnknown(boolean bySnapshot) throws IOException {
         start(1, 2, 3, 4);
         assertReplicatedTo(3);
         stop(3);
@@ -120,7 +120,7 @@ class MicroRaftMemberIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldKnowAnAddedMemberWhenRestartedFromItsStore(boolean fromSnapshot) throws IOException {
+    void shouldRestorePeersFromStoreAfterRestart(boolean fromSnapshot) throws IOException {
         start(1, 2, 3, 4);
         change(endpoint(4), ADD_LEARNER);
         assertReplicatedTo(3);
@@ -138,7 +138,7 @@ class MicroRaftMemberIT {
     }
 
     @Test
-    void shouldInstallAllChunksWhenTheyAreLargerThanAPostMayBe() throws IOException {
+    void shouldInstallSnapshotWhenChunksExceedPostLimit() throws IOException {
         snapshotChunks = IntStream.range(0, 10)
                 .<Object>mapToObj(i -> Integer.toString(i).repeat(i == 5 ? 1 : 600_000))
                 .toList();
@@ -151,12 +151,12 @@ class MicroRaftMemberIT {
 
         assertReplicatedTo(3);
         assertThat(installedChunks.equals(snapshotChunks))
-                .as("the installed chunks are equal")
+                .as("installed chunks match the snapshot")
                 .isTrue();
     }
 
     @Test
-    void shouldRefuseAnEndpointWhenItsUrlIsMissingOrInvalid() {
+    void shouldRejectEndpointWithMissingOrInvalidUrl() {
         assertThatThrownBy(() -> MicroRaftMember.builder(CLUSTER, endpoint(1), List.of(MemberEndpoint.of(2))))
                 .hasMessage("the endpoint of member 2 has no URL");
         assertThatThrownBy(() -> MemberEndpoint.of(4, "http://host")).hasMessageContaining("it has no port");

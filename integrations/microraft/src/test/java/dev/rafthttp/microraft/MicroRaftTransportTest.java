@@ -30,7 +30,7 @@ class MicroRaftTransportTest {
     private final MicroRaftTransport transport = new MicroRaftTransport(mapping, recording());
 
     @Test
-    void shouldSendToTheMemberWhenAnEndpointNamesIt() {
+    void shouldAddressMessageToEndpointMember() {
         transport.send(new MemberEndpoint(TWO), random.vote(true));
 
         assertThat(sent)
@@ -39,7 +39,7 @@ class MicroRaftTransportTest {
     }
 
     @Test
-    void shouldNameTheNewestEntryThatWasTakenWhenARequestIsRejected() {
+    void shouldIncludeLastAcceptedIndexInRejection() {
         transport.send(new MemberEndpoint(TWO), random.appendFailure(30));
         transport.send(new MemberEndpoint(TWO), random.appendSuccess(10));
         transport.send(new MemberEndpoint(TWO), random.appendSuccess(9));
@@ -49,26 +49,26 @@ class MicroRaftTransportTest {
     }
 
     @Test
-    void shouldSaySoAndNotThrowWhenAMessageCannotBeMapped() {
+    void shouldLogErrorWhenConversionFails() {
         RaftMessage foreign = random.append(List.of(random.entry(7)));
 
-        assertSaid(transport, foreign, "to member 2");
+        assertErrorLogged(transport, foreign, "to member 2");
     }
 
     @Test
-    void shouldSaySoAndNotThrowWhenAMessageCannotBeSent() {
+    void shouldLogErrorWhenSendFails() {
         MicroRaftTransport closed = new MicroRaftTransport(
                 mapping,
                 message -> {
-                    throw new IllegalStateException("on purpose");
+                    throw new IllegalStateException("simulated failure");
                 },
                 reachable::contains);
 
-        assertSaid(closed, random.vote(true), "to member 2");
+        assertErrorLogged(closed, random.vote(true), "to member 2");
     }
 
     @Test
-    void shouldCallAMemberReachableWhenTheTransportDoes() {
+    void shouldDelegateReachabilityToTransport() {
         assertThat(transport.isReachable(new MemberEndpoint(TWO))).isFalse();
 
         reachable.add(TWO);
@@ -77,7 +77,7 @@ class MicroRaftTransportTest {
         assertThat(transport.isReachable(() -> "no member")).isFalse();
     }
 
-    private static void assertSaid(MicroRaftTransport transport, RaftMessage message, String end) {
+    private static void assertErrorLogged(MicroRaftTransport transport, RaftMessage message, String end) {
         try (LogLines log = LogLines.of(MicroRaftTransport.class)) {
             assertThatCode(() -> transport.send(new MemberEndpoint(TWO), message))
                     .doesNotThrowAnyException();

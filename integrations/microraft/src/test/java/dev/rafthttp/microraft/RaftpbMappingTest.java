@@ -48,8 +48,7 @@ class RaftpbMappingTest {
 
     @ParameterizedTest
     @MethodSource("messageClasses")
-    void shouldGiveBackAnEqualMessageWhenMappedToBytesAndBack(Class<? extends RaftMessage> messageClass)
-            throws IOException {
+    void shouldRoundTripMessage(Class<? extends RaftMessage> messageClass) throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             RaftMessage message = random.of(messageClass);
             RaftEndpoint to = random.endpoint();
@@ -67,7 +66,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldCoverEveryMessageWhenMicroRaftHasAFactoryMethodForIt() {
+    void shouldCoverAllMicroRaftMessageTypes() {
         Set<String> supported = Stream.of(RaftModelFactory.class.getMethods())
                 .map(method -> method.getReturnType())
                 .filter(builder -> builder.getEnclosingClass() != null
@@ -79,7 +78,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldUseRaftpbsOwnFieldsWhenEntriesAreAppended() {
+    void shouldMapAppendToStandardRaftpbFields() {
         AppendEntriesRequest append =
                 (AppendEntriesRequest) random.append(List.of(random.entry(random.text()), random.entry(random.text())));
 
@@ -107,13 +106,13 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldSendAHeartbeatWhenNothingIsAppended() {
+    void shouldMapEmptyAppendToHeartbeat() {
         assertThat(mapping.write(random.endpoint(), random.append(List.of())).getType())
                 .isEqualTo(MessageType.MsgHeartbeat);
     }
 
     @Test
-    void shouldWriteAnEmptyEntryWhenALeaderBeginsItsTerm() {
+    void shouldMapNewTermOperationToEmptyEntry() {
         Entry entry = mapping.write(random.entry(""));
 
         assertThat(entry.getType()).isEqualTo(EntryType.EntryNormal);
@@ -121,13 +120,13 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldWriteAConfChangeWhenMembersChange() {
+    void shouldMapMembershipChangeToConfChange() {
         assertThat(mapping.write(random.entry(random.groupMembersUpdate())).getType())
                 .isEqualTo(EntryType.EntryConfChange);
     }
 
     @Test
-    void shouldSendMsgSnapWhenASnapshotIsAnnouncedOrAChunkIsSent() {
+    void shouldMapInstallSnapshotToMsgSnap() {
         for (boolean withChunk : List.of(false, true)) {
             InstallSnapshotRequest install = (InstallSnapshotRequest) random.installSnapshot(withChunk);
 
@@ -140,7 +139,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldSendMsgAppRespWhenAnyRequestOfALeaderGetsAResponse() {
+    void shouldMapFollowerResponsesToMsgAppResp() {
         for (Class<? extends RaftMessage> response : List.of(
                 AppendEntriesSuccessResponse.class,
                 AppendEntriesFailureResponse.class,
@@ -155,7 +154,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldMarkAVoteAsEtcdDoesWhenLeadershipIsTransferred() throws IOException {
+    void shouldSetCampaignTransferContextOnTransferVote() throws IOException {
         Message sticky = mapping.write(random.endpoint(), random.vote(true));
         Message transfer = mapping.write(random.endpoint(), random.vote(false));
 
@@ -165,7 +164,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldRefuseWhenAMessageIsOfAnotherGroup() {
+    void shouldRejectMessageForDifferentGroup() {
         RaftpbMapping other = mappingOf("another group");
 
         assertThatThrownBy(() -> other.write(random.endpoint(), random.append()))
@@ -175,7 +174,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldRefuseWhenAnOperationIsOfAnotherStore() {
+    void shouldRejectUnsupportedOperation() {
         Object foreign = 7;
 
         assertThatThrownBy(() -> mapping.write(random.endpoint(), random.append(List.of(random.entry(foreign)))))
@@ -184,7 +183,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldRefuseWhenNoMicroRaftMessageStandsForAType() {
+    void shouldRejectUnsupportedMessageType() {
         Message message =
                 Message.newBuilder().setType(MessageType.MsgProp).setFrom(1).build();
 
@@ -194,7 +193,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldRefuseWhenATermIsBeyondMicroRafts() {
+    void shouldRejectTermAboveIntegerRange() {
         Message message = Message.newBuilder()
                 .setType(MessageType.MsgVoteResp)
                 .setFrom(1)
@@ -208,7 +207,7 @@ class RaftpbMappingTest {
     }
 
     @Test
-    void shouldRefuseWhenAContextIsCorrupt() {
+    void shouldRejectCorruptContext() {
         Message message = Message.newBuilder()
                 .setType(MessageType.MsgAppResp)
                 .setFrom(1)

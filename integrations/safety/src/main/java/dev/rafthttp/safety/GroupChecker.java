@@ -68,7 +68,8 @@ final class GroupChecker {
                 SafetyProperty.CURRENT_TERM,
                 seen.term(),
                 seen.from(),
-                "member " + Long.toHexString(seen.from()) + " regressed to term " + seen.term() + ": its log contains an entry from term " + logTerm,
+                "member " + Long.toHexString(seen.from()) + " regressed to term " + seen.term()
+                        + ": its log contains an entry from term " + logTerm,
                 seen.toObservation("entry " + index + " has term " + logTerm),
                 seen.toObservation("current term is " + seen.term()));
     }

@@ -209,7 +209,8 @@ final class SharedLog {
                 knownMillis,
                 known,
                 entry,
-                "entry " + entry.index() + " of term " + committed + " was committed by term " + since + ", but the leader of term "
+                "entry " + entry.index() + " of term " + committed + " was committed by term " + since
+                        + ", but the leader of term "
                         + Math.max(known.leader().number(), entry.leader().number())
                         + " has a different entry",
                 "entry " + entry.index() + " has term " + known.term(),

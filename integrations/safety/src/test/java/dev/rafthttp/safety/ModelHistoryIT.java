@@ -33,7 +33,7 @@ class ModelHistoryIT {
     }
 
     @Test
-    void shouldFindNothingWhenMembersFollowRaft() {
+    void shouldReportNoViolationsForCorrectRaft() {
         for (long seed = SEED; seed < SEED + HISTORIES; seed++) {
             assertThat(check(seed, Mutation.NONE, MESSAGES))
                     .as(Seed.howToRepeat(seed))
@@ -44,7 +44,7 @@ class ModelHistoryIT {
     /** Simulates an overloaded observer that misses messages or sees them up to an hour late. */
     @ParameterizedTest
     @CsvSource({"0.0, 3600000", "0.5, 0", "0.5, 60000", "0.95, 3600000"})
-    void shouldFindNothingWhateverTheObserverMissesOrSeesLate(double loss, long maxDelayMillis) {
+    void shouldReportNoViolationsWhenObservationsAreLostOrDelayed(double loss, long maxDelayMillis) {
         record Observed(Message message, long timeMillis) {}
         for (long seed = SEED; seed < SEED + HISTORIES; seed++) {
             Random random = new Random(seed);
@@ -71,7 +71,7 @@ class ModelHistoryIT {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void shouldFindTheViolationWhenMembersMakeAnError(Mutation mutation) {
+    void shouldDetectInjectedBug(Mutation mutation) {
         assertThat(check(SEED, mutation, MESSAGES))
                 .as(Seed.howToRepeat(SEED))
                 .extracting(SafetyViolation::property)

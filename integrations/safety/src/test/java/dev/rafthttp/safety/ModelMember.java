@@ -42,7 +42,7 @@ final class ModelMember {
     private boolean isRunning = true;
     private Role role = Role.FOLLOWER;
     private long commit;
-    private long heardMillis;
+    private long leaderSeenMillis;
     private long electionMillis;
     private final Set<Long> granted = new HashSet<>();
     private final Map<Long, Long> next = new HashMap<>();
@@ -172,11 +172,11 @@ final class ModelMember {
         send(append);
     }
 
-    private void campaign(boolean asksFirst) {
+    private void campaign(boolean isPreVote) {
         granted.clear();
         granted.add(id);
         waitForLeader();
-        if (asksFirst) {
+        if (isPreVote) {
             role = Role.PRE_CANDIDATE;
         } else {
             role = Role.CANDIDATE;
@@ -185,8 +185,8 @@ final class ModelMember {
         }
         for (long voter : log.voters()) {
             if (voter != id) {
-                send(message(asksFirst ? MessageType.MsgPreVote : MessageType.MsgVote, voter)
-                        .setTerm(asksFirst ? term + 1 : term)
+                send(message(isPreVote ? MessageType.MsgPreVote : MessageType.MsgVote, voter)
+                        .setTerm(isPreVote ? term + 1 : term)
                         .setIndex(log.last())
                         .setLogTerm(log.term(log.last())));
             }
@@ -194,9 +194,9 @@ final class ModelMember {
         countVotes();
     }
 
-    private boolean isQuorum(Set<Long> some) {
+    private boolean isQuorum(Set<Long> ids) {
         long needed = model.has(Mutation.TWO_LEADERS) ? 2 : log.voters().size() / 2 + 1;
-        return some.stream().filter(log.voters()::contains).count() >= needed;
+        return ids.stream().filter(log.voters()::contains).count() >= needed;
     }
 
     private void countVotes() {
@@ -282,7 +282,7 @@ final class ModelMember {
         boolean isGranted = request.getTerm() > term
                 && isUpToDate(request)
                 && role != Role.LEADER
-                && model.nowMillis() - heardMillis >= ELECTION_MILLIS;
+                && model.nowMillis() - leaderSeenMillis >= ELECTION_MILLIS;
         send(message(MessageType.MsgPreVoteResp, request.getFrom())
                 .setTerm(isGranted ? request.getTerm() : term)
                 .setReject(!isGranted));
@@ -300,7 +300,7 @@ final class ModelMember {
 
     private void follow() {
         role = Role.FOLLOWER;
-        heardMillis = model.nowMillis();
+        leaderSeenMillis = model.nowMillis();
         waitForLeader();
     }
 
@@ -362,12 +362,12 @@ final class ModelMember {
     private void advanceCommit() {
         for (long index = log.last(); index > commit && log.term(index) == term; index--) {
             long candidate = index;
-            Set<Long> having = match.entrySet().stream()
+            Set<Long> replicas = match.entrySet().stream()
                     .filter(each -> each.getValue() >= candidate)
                     .map(Map.Entry::getKey)
                     .collect(Collectors.toSet());
-            having.add(id);
-            if (model.has(Mutation.EARLY_COMMIT) || isQuorum(having)) {
+            replicas.add(id);
+            if (model.has(Mutation.EARLY_COMMIT) || isQuorum(replicas)) {
                 commit = index;
                 return;
             }

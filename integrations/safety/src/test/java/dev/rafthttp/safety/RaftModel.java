@@ -19,7 +19,7 @@ final class RaftModel {
     private static final int MEMBERS = 5;
     private static final long TICK_MILLIS = 100;
 
-    private static final int MAX_LATENESS_MILLIS = 9_000;
+    private static final int MAX_DELAY_MILLIS = 9_000;
 
     private record Event(long timeMillis, long number, Runnable action) {}
 
@@ -46,7 +46,7 @@ final class RaftModel {
             members.add(new ModelMember(this, id, MEMBERS, preVote));
         }
         members.forEach(this::tick);
-        disturb();
+        injectFault();
     }
 
     /**
@@ -67,7 +67,7 @@ final class RaftModel {
         after(TICK_MILLIS - 10 + below(20), () -> tick(member));
     }
 
-    private void disturb() {
+    private void injectFault() {
         // Prefer the leader, because elections expose the most bugs.
         ModelMember member = members.stream()
                 .filter(any -> any.isLeader() && !oneIn(3))
@@ -81,7 +81,7 @@ final class RaftModel {
             case 2 -> broken.add(new Link(member.id(), 1 + below(MEMBERS)));
             default -> broken.clear();
         }
-        after(200 + below(2_000), this::disturb);
+        after(200 + below(2_000), this::injectFault);
     }
 
     private void after(long millis, Runnable action) {
@@ -94,7 +94,7 @@ final class RaftModel {
         }
         int times = oneIn(100) ? 2 : 1;
         for (int i = 0; i < times; i++) {
-            after(lateness(), () -> observe(message));
+            after(randomDelay(), () -> observe(message));
         }
     }
 
@@ -104,14 +104,16 @@ final class RaftModel {
         if (!oneIn(100) && !broken.contains(new Link(message.getFrom(), message.getTo()))) {
             int times = oneIn(100) ? 2 : 1;
             for (int i = 0; i < times; i++) {
-                after(lateness(), () -> members.get((int) message.getTo() - 1).receive(message));
+                after(
+                        randomDelay(),
+                        () -> members.get((int) message.getTo() - 1).receive(message));
             }
         }
     }
 
-    private long lateness() {
+    private long randomDelay() {
         if (oneIn(1_000)) {
-            return below(MAX_LATENESS_MILLIS);
+            return below(MAX_DELAY_MILLIS);
         }
         return 1 + (oneIn(50) ? below(300) : below(3));
     }

@@ -71,7 +71,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindTwoLeadersWhenTheyAreOfOneTerm() {
+    void shouldDetectTwoLeadersInSameTerm() {
         saw(heartbeat(A, C, 2, 0));
         saw(heartbeat(B, C, 2, 0));
 
@@ -88,7 +88,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenLeadersAreOfDifferentTerms() {
+    void shouldAllowLeadersInDifferentTerms() {
         saw(heartbeat(A, C, 2, 0));
         saw(heartbeat(B, C, 3, 0));
         // The deposed leader has not learned of the new term yet.
@@ -100,7 +100,7 @@ class SafetyCheckerTest {
 
     /** MicroRaft followers send snapshot chunks. */
     @Test
-    void shouldFindNothingWhenAFollowerSendsASnapshot() {
+    void shouldAllowSnapshotFromFollower() {
         saw(heartbeat(A, C, 2, 0));
         saw(snapshot(B, C, 2, 10, 1));
 
@@ -108,7 +108,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindASecondVoteWhenItIsForAnotherCandidate() {
+    void shouldDetectVotesForTwoCandidates() {
         saw(grant(C, A, 2));
         saw(grant(C, B, 2));
 
@@ -116,7 +116,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindASecondVoteWhenACandidateVotesForAnother() {
+    void shouldDetectCandidateVotingForRival() {
         saw(vote(A, C, 2));
         saw(grant(A, B, 2));
 
@@ -124,7 +124,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenAVoteIsRepeatedRefusedOrOnlyAskedAbout() {
+    void shouldAllowRepeatedVotesRejectionsAndPreVotes() {
         saw(grant(C, A, 2));
         saw(grant(C, A, 2));
         saw(grant(C, B, 2).setReject(true));
@@ -135,7 +135,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindAChangedEntryWhenIndexAndTermAreTheSame() {
+    void shouldDetectDifferentDataAtSameIndexAndTerm() {
         saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
         saw(append(B, C, 3, 0, 0, entry(1, 2, "y")));
 
@@ -149,7 +149,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindAChangedEntryWhenOnlyItsTypeDiffers() {
+    void shouldDetectDifferentTypeAtSameIndexAndTerm() {
         saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
         saw(append(
                 A,
@@ -163,7 +163,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindDifferentLogsWhenTheyHaveACommonEntry() {
+    void shouldDetectDivergenceBeforeMatchingEntry() {
         saw(append(A, B, 4, 1, 2, entry(2, 4, "x")));
         saw(append(A, C, 4, 1, 3, entry(2, 4, "x")));
 
@@ -174,7 +174,7 @@ class SafetyCheckerTest {
 
     /** etcd encodes empty entry data as either an absent or an empty field. */
     @Test
-    void shouldFindNothingWhenEmptyDataIsWrittenInTwoWays() {
+    void shouldTreatAbsentAndEmptyDataAsEqual() {
         saw(append(A, B, 2, 0, 0, Entry.newBuilder().setIndex(1).setTerm(2).build()));
         saw(append(A, C, 2, 0, 0, entry(1, 2, "")));
 
@@ -182,7 +182,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenTheTermOfACompactedEntryIsNotSent() {
+    void shouldAllowZeroTermForCompactedEntry() {
         saw(append(A, B, 4, 7, 3, entry(8, 4, "x")));
         saw(append(A, C, 4, 7, 0, entry(8, 4, "x")));
 
@@ -190,7 +190,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindALeaderThatChangesItsLogWhenItIsOfTheSameTerm() {
+    void shouldDetectLeaderOverwritingOwnEntry() {
         saw(append(A, B, 4, 1, 1, entry(2, 2, "x")));
         saw(append(A, C, 4, 1, 1, entry(2, 4, "y")));
 
@@ -198,7 +198,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenALaterLeaderReplacesAnEntryThatIsNotCommitted() {
+    void shouldAllowNewLeaderToOverwriteUncommittedEntry() {
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
         saw(append(B, C, 3, 1, 1, entry(2, 3, "y")).setCommit(2));
         // A delayed duplicate.
@@ -208,7 +208,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindALostEntryWhenItWasCommittedBefore() {
+    void shouldDetectLossOfCommittedEntry() {
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
         saw(heartbeat(A, B, 2, 2));
         saw(append(B, C, 3, 1, 1, entry(2, 3, "y")));
@@ -219,7 +219,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindALostEntryWhenTheCommitIsSeenFirst() {
+    void shouldDetectLostEntryWhenCommitIsObservedFirst() {
         saw(heartbeat(A, B, 2, 2));
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
         saw(append(B, C, 3, 1, 1, entry(2, 3, "y")));
@@ -230,7 +230,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindALostEntryWhenTheMessageThatCommittedItIsLate() {
+    void shouldDetectLostEntryWhenCommitIsObservedLate() {
         saw(append(B, C, 3, 1, 1, entry(2, 3, "y")));
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(2));
 
@@ -240,7 +240,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindALostEntryWhenItIsInASnapshot() {
+    void shouldDetectLossOfSnapshottedEntry() {
         saw(snapshot(A, B, 2, 7, 2));
         saw(append(B, C, 3, 7, 1, entry(8, 3, "y")));
 
@@ -258,7 +258,7 @@ class SafetyCheckerTest {
 
     /** The leader of term 2 sent an entry, but the leader of term 4 commits a different one at that index. */
     @Test
-    void shouldFindNothingWhenACommitIndexIsOfAnotherLeader() {
+    void shouldNotApplyCommitIndexToEntriesFromOtherLeaders() {
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(1));
         saw(heartbeat(B, C, 4, 2));
         saw(append(B, C, 4, 1, 1, entry(2, 3, "y")));
@@ -267,7 +267,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenALowerCommitIndexArrivesLate() {
+    void shouldAllowStaleCommitIndex() {
         saw(append(A, B, 2, 9, 2).setCommit(9));
         nowMillis += LONG_AFTER;
         saw(append(A, B, 2, 9, 2).setCommit(9));
@@ -284,7 +284,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenTheAppendOfACommittedEntryWasNotSeen() {
+    void shouldAllowCommitOfUnobservedEntry() {
         elect(A, 2, B, C);
         saw(append(A, B, 2, 1, 1, entry(2, 2, "x")).setCommit(3));
 
@@ -292,7 +292,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenALowerTermArrivesLate() {
+    void shouldAllowDelayedMessageFromEarlierTerm() {
         saw(message(MessageType.MsgAppResp, A, B, 7));
         nowMillis += LONG_AFTER;
         saw(message(MessageType.MsgAppResp, A, B, 7));
@@ -302,7 +302,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindAForgottenTermWhenTheLogIsFromALaterOne() {
+    void shouldDetectTermRegressionInVoteRequest() {
         saw(vote(A, B, 7).setIndex(5).setLogTerm(7));
 
         assertViolation(
@@ -310,7 +310,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindAForgottenTermWhenALeaderSendsEntriesOfALaterOne() {
+    void shouldDetectTermRegressionInAppend() {
         saw(append(A, B, 6, 1, 1, entry(2, 7, "x")));
 
         assertViolation(
@@ -318,7 +318,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldCountAViolationOnceWhenMessagesRepeatIt() {
+    void shouldCountRepeatedViolationOnce() {
         saw(heartbeat(A, C, 2, 0));
         for (int i = 0; i < 1_000; i++) {
             saw(heartbeat(B, C, 2, 0));
@@ -330,7 +330,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldKeepOnlyTheFirstViolationsWhenThereAreMany() {
+    void shouldRetainOnlyEarliestViolations() {
         for (int term = 2; term < 502; term++) {
             saw(heartbeat(A, C, term, 0));
             saw(heartbeat(B, C, term, 0));
@@ -342,7 +342,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldStartAnewWhenItForgets() {
+    void shouldClearHistoryOnForget() {
         saw(heartbeat(A, C, 2, 0));
         saw(heartbeat(B, C, 2, 0));
         checker.forget();
@@ -353,7 +353,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldFindNothingWhenAnEntryIsOlderThanWhatIsKept() {
+    void shouldIgnoreEvictedEntries() {
         saw(append(A, B, 2, 0, 0, entry(1, 2, "x")));
         saw(append(A, B, 2, 99_999, 2, entry(100_000, 2, "z")));
         saw(append(A, C, 2, 0, 0, entry(1, 2, "y")));
@@ -363,7 +363,7 @@ class SafetyCheckerTest {
 
     /** Extreme values must not cause an exception or a long loop. */
     @Test
-    void shouldGoOnWhenNumbersMakeNoSense() {
+    void shouldTolerateExtremeFieldValues() {
         saw(append(A, B, Long.MAX_VALUE, Long.MAX_VALUE - 1, 5, entry(Long.MAX_VALUE, 5, "x"))
                 .setCommit(Long.MAX_VALUE));
         saw(append(A, B, Long.MAX_VALUE, 0, 0, entry(1, 5, "x")).setCommit(Long.MAX_VALUE));
@@ -376,9 +376,8 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldSayWhatIsExpectedWhenItShallKeepNothing() {
-        assertThatThrownBy(() -> new SafetyChecker(0, violations::add))
-                .hasMessage("entries must be positive: 0");
+    void shouldRejectZeroEntryLimit() {
+        assertThatThrownBy(() -> new SafetyChecker(0, violations::add)).hasMessage("entries must be positive: 0");
     }
 
     private void leadsGroup(long group, long replica) {
@@ -394,7 +393,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void shouldKeepGroupsApartAndForgetTheSilentOnesWhenThereAreTooMany() {
+    void shouldIsolateGroupsAndEvictLeastRecentlyActive() {
         for (long group = 0; group <= SafetyChecker.MAX_GROUPS + 1; group++) {
             leadsGroup(group, 1 + group % 2);
         }

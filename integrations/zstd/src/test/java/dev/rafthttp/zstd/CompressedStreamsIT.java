@@ -55,13 +55,13 @@ class CompressedStreamsIT {
     private final Random random = new Random(1);
 
     @AfterEach
-    void checkThatAllIsFreedWhenTheTransportsAreClosed() {
+    void closeAndVerifyNativeMemoryIsFreed() {
         members.forEach(Member::close);
         awaitNativeBytes(0);
     }
 
     @Test
-    void shouldCompressBothLanesOnlyBetweenMembersThatHaveBeenSwitched() throws Exception {
+    void shouldCompressOnlyWhenBothMembersEnableCompression() throws Exception {
         Member one = compressing(1);
         Member before = start(2, builder -> builder);
         one.connect(before);
@@ -81,7 +81,7 @@ class CompressedStreamsIT {
     }
 
     @Test
-    void shouldCompressWhenOnlyBatchesPass() throws Exception {
+    void shouldCompressInBatchMode() throws Exception {
         Member one = compressing(1);
         ServletContextHandler context = new ServletContextHandler();
         Member two = new Member(2, builder -> builder.compression(zstd), transport -> transport.mountOn(context));
@@ -122,15 +122,15 @@ class CompressedStreamsIT {
 
     @ParameterizedTest
     @CsvSource({"AUTO, false", "ON, true"})
-    void shouldHaveChecksumsUnderTlsOnlyWhenOneEndForcesThem(Checksums ofOne, boolean expected, @TempDir Path folder)
+    void shouldUseChecksumsOverTlsOnlyWhenForced(Checksums ofOne, boolean expected, @TempDir Path directory)
             throws Exception {
         TestCa ca = new TestCa("ca");
         Member one = start(
                 1,
                 builder -> builder.compression(zstd)
-                        .tls(ca.mutual(folder, "one", "127.0.0.1"))
+                        .tls(ca.mutual(directory, "one", "127.0.0.1"))
                         .checksums(ofOne));
-        Member two = start(2, builder -> builder.compression(zstd).tls(ca.mutual(folder, "two", "127.0.0.1")));
+        Member two = start(2, builder -> builder.compression(zstd).tls(ca.mutual(directory, "two", "127.0.0.1")));
         one.connect(two);
 
         exchange(one, two);
@@ -141,7 +141,7 @@ class CompressedStreamsIT {
 
     @ParameterizedTest
     @CsvSource({"20, 536870912, decompresses to more than the limit", "21, 1024, too much memory"})
-    void shouldCloseOneStreamAndKeepTheOthersWhenAPeerSendsABombOrAWideWindow(int windowLog, int bytes, String why)
+    void shouldCloseOnlyOffendingStreamOnBombOrOversizedWindow(int windowLog, int bytes, String expectedError)
             throws Exception {
         Member victim = compressing(1);
         Member honest = compressing(2);
@@ -154,7 +154,8 @@ class CompressedStreamsIT {
             attacker.transport.send(attacker.message(victim, MessageType.MsgApp, 1, text(Hostile.TRIGGER_BYTES)));
 
             await().untilAsserted(() -> assertThat(log.warnings())
-                    .anyMatch(line -> line.contains("msgapp stream from peer " + attacker.id) && line.contains(why)));
+                    .anyMatch(line ->
+                            line.contains("msgapp stream from peer " + attacker.id) && line.contains(expectedError)));
             exchange(victim, honest);
             attacker.deliver(victim, attacker.message(victim, MessageType.MsgProp, 1, text(10)));
             assertThat(log.texts())
@@ -164,7 +165,7 @@ class CompressedStreamsIT {
     }
 
     @Test
-    void shouldTakeAtMostOnePercentMoreBytesWhenEntriesAreRandom() throws Exception {
+    void shouldAddAtMostOnePercentOverheadForRandomData() throws Exception {
         Member one = compressing(1);
         Member two = compressing(2);
         one.connect(two);
@@ -177,7 +178,7 @@ class CompressedStreamsIT {
     }
 
     @Test
-    void shouldDeliverKubernetesTrafficEqualInAnEighthOfItsBytesWhenEachMessageIsSentAlone() throws Exception {
+    void shouldCompressKubernetesTrafficAtLeastEightfold() throws Exception {
         Member leader = compressing(KubernetesCorpus.LEADER);
         Member follower = compressing(KubernetesCorpus.FOLLOWER);
         leader.connect(follower);
@@ -190,7 +191,7 @@ class CompressedStreamsIT {
     }
 
     @Test
-    void shouldKeepNativeMemoryFlatWhenStreamsAreOpenedAThousandTimes() throws Exception {
+    void shouldNotLeakNativeMemoryWhenStreamsReopen() throws Exception {
         Member one = compressing(1);
         Member two = compressing(2);
         one.connect(two);

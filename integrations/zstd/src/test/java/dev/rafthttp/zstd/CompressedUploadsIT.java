@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests zstd-compressed snapshots over real sockets. The number of compressed parts depends on the machine. */
 class CompressedUploadsIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int BYTES = 3_000_000;
     private static final Message MESSAGE = Message.newBuilder()
             .setType(MessageType.MsgSnap)
@@ -51,21 +51,21 @@ class CompressedUploadsIT {
     private final FileSnapshotStore store;
     private final byte[] text;
 
-    CompressedUploadsIT(@TempDir Path folder) throws IOException {
-        store = new FileSnapshotStore(folder);
+    CompressedUploadsIT(@TempDir Path directory) throws IOException {
+        store = new FileSnapshotStore(directory);
         text = HexFormat.of()
                 .formatHex(new GeneratedData(1, BYTES / 2).readAllBytes())
                 .getBytes(StandardCharsets.US_ASCII);
     }
 
     @AfterEach
-    void checkThatAllIsFreedWhenTheTransportsAreClosed() {
+    void closeAndVerifyNativeMemoryIsFreed() {
         members.forEach(Member::close);
         await().until(() -> zstd.nativeBytes() == 0);
     }
 
     @Test
-    void shouldSendFewerBytesWhenBothEndsHaveCompression() throws IOException {
+    void shouldCompressWhenBothEndsEnableCompression() throws IOException {
         connect(true, true);
 
         Encoding encoding = deliver(text);
@@ -76,7 +76,7 @@ class CompressedUploadsIT {
     }
 
     @Test
-    void shouldSendNoMoreBytesWhenTheDataIsRandom() throws IOException {
+    void shouldNotExpandRandomData() throws IOException {
         connect(true, true);
 
         Encoding encoding = deliver(new GeneratedData(1, BYTES).readAllBytes());
@@ -86,7 +86,7 @@ class CompressedUploadsIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldNotCompressWhenOnlyOneEndHasCompression(boolean isSender) throws IOException {
+    void shouldNotCompressWhenOnlyOneEndEnablesCompression(boolean isSender) throws IOException {
         connect(isSender, !isSender);
 
         Encoding encoding = deliver(text);
@@ -96,7 +96,7 @@ class CompressedUploadsIT {
     }
 
     @Test
-    void shouldResumeInTheMiddleWhenTheFirstTryHasFailed() throws IOException {
+    void shouldResumeUploadAfterFailure() throws IOException {
         connect(true, true);
         InputStream failing = new InputStream() {
             @Override
@@ -106,14 +106,14 @@ class CompressedUploadsIT {
 
             @Override
             public int read(byte[] into, int offset, int length) throws IOException {
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .until(() -> members.get(1).transport.status().peers().get(0).snapshots().stream()
                                 .anyMatch(progress -> progress.bytes() >= BYTES / 3));
-                throw new IOException("the disk has failed");
+                throw new IOException("simulated disk failure");
             }
         };
         assertThat(send(new SequenceInputStream(new ByteArrayInputStream(text, 0, BYTES / 2), failing)))
-                .failsWithin(PATIENCE);
+                .failsWithin(TIMEOUT);
         long first = encoding().bytesBefore();
 
         assertThat(deliver(text).bytesBefore() - first).isPositive().isLessThanOrEqualTo(CONTENT_BYTES - BYTES / 3);
@@ -122,12 +122,12 @@ class CompressedUploadsIT {
     private void connect(boolean senderCompresses, boolean receiverCompresses) {
         members.add(new Member(
                 1,
-                builder -> (senderCompresses ? builder.compression(zstd) : builder).snapshotTimeout(PATIENCE),
+                builder -> (senderCompresses ? builder.compression(zstd) : builder).snapshotTimeout(TIMEOUT),
                 transport -> {}));
         members.add(new Member(
                 2,
                 builder -> (receiverCompresses ? builder.compression(zstd) : builder)
-                        .snapshotTimeout(PATIENCE)
+                        .snapshotTimeout(TIMEOUT)
                         .snapshotReceiver(store),
                 transport -> {}));
         members.get(0).connect(members.get(1));
@@ -138,7 +138,7 @@ class CompressedUploadsIT {
     }
 
     private Encoding deliver(byte[] data) throws IOException {
-        assertThat(send(new ByteArrayInputStream(data))).succeedsWithin(PATIENCE);
+        assertThat(send(new ByteArrayInputStream(data))).succeedsWithin(TIMEOUT);
         assertThat(Arrays.mismatch(Files.readAllBytes(store.path(new Key(0, 1, 7))), data))
                 .isEqualTo(-1);
         return encoding();

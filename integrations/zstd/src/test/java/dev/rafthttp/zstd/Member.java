@@ -29,7 +29,7 @@ import java.util.function.UnaryOperator;
 
 /** A loopback transport that records received messages. */
 final class Member implements RaftCallback, AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     final MemberId id;
     final JettyRaftTransport transport;
@@ -41,8 +41,8 @@ final class Member implements RaftCallback, AutoCloseable {
         transport = configured
                 .apply(JettyRaftTransport.builder(this.id, new ClusterId(0xcafe))
                         .listen("127.0.0.1", 0)
-                        .streamTimeout(PATIENCE)
-                        .unreachableTimeout(PATIENCE))
+                        .streamTimeout(TIMEOUT)
+                        .unreachableTimeout(TIMEOUT))
                 .build(this);
         beforeStart.accept(transport);
         transport.start();
@@ -91,9 +91,9 @@ final class Member implements RaftCallback, AutoCloseable {
     /** Sends a message and asserts that the peer receives it next. Waiting prevents writes from being batched. */
     void deliver(Member peer, Message message) throws InterruptedException {
         transport.send(message);
-        Message arrived = peer.received.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        Message arrived = peer.received.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(arrived != null && MessageValues.areEqual(message, arrived))
-                .as("%s %d has arrived equal", message.getType(), message.getIndex())
+                .as("%s %d delivered unchanged", message.getType(), message.getIndex())
                 .isTrue();
     }
 

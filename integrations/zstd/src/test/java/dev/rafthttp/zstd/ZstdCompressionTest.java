@@ -31,35 +31,35 @@ class ZstdCompressionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"heap", "slice", "read-only", "direct", "read-only direct"})
-    void shouldGiveEachPieceBackAtOnceWhateverItsBuffer(String kind) throws IOException {
+    void shouldRoundTripEachBlockForAllBufferTypes(String kind) throws IOException {
         for (int bytes : new int[] {1, 100, 16 << 10, 128 << 10}) {
-            ByteBuffer piece = randomBytes(bytes);
-            ByteBuffer input = as(kind, piece);
+            ByteBuffer block = randomBytes(bytes);
+            ByteBuffer input = as(kind, block);
 
             ByteBuffer compressed = as(kind, compress(input, false));
 
-            assertThat(decompress(compressed, bytes + 1)).isEqualTo(piece);
+            assertThat(decompress(compressed, bytes + 1)).isEqualTo(block);
             assertThat(input.hasRemaining()).isFalse();
             assertThat(compressed.hasRemaining()).isFalse();
         }
     }
 
     @Test
-    void shouldReferToEarlierPiecesUntilOneIsTheLast() throws IOException {
-        ByteBuffer piece = randomBytes(4 << 10);
-        ByteBuffer stream = ByteBuffer.allocate(16 << 10).put(compress(piece.duplicate(), false));
+    void shouldShareHistoryAcrossBlocksUntilFrameEnds() throws IOException {
+        ByteBuffer block = randomBytes(4 << 10);
+        ByteBuffer stream = ByteBuffer.allocate(16 << 10).put(compress(block.duplicate(), false));
 
-        ByteBuffer second = compress(piece.duplicate(), true);
+        ByteBuffer second = compress(block.duplicate(), true);
         assertThat(second.remaining()).isLessThan(50);
-        ByteBuffer third = compress(piece.duplicate(), true);
-        assertThat(third.remaining()).isGreaterThan(piece.remaining());
+        ByteBuffer third = compress(block.duplicate(), true);
+        assertThat(third.remaining()).isGreaterThan(block.remaining());
 
         assertThat(decompress(stream.put(second).put(third).flip(), 16 << 10).remaining())
-                .isEqualTo(3 * piece.remaining());
+                .isEqualTo(3 * block.remaining());
     }
 
     @Test
-    void shouldRefuseAStreamWhenItsWindowIsAboveOneMebibyte() {
+    void shouldRejectStreamWhenWindowExceedsLimit() {
         ByteBuffer stream = ByteBuffer.allocate(1 << 10);
         try (ZstdCompressCtx other = new ZstdCompressCtx().setWindowLog(21)) {
             other.compressByteBufferStream(stream, randomBytes(10), EndDirective.FLUSH);
@@ -73,7 +73,7 @@ class ZstdCompressionTest {
     /** A build of zstd that reads the formats before 1.0 does not apply the limit of the window to them. */
     @ParameterizedTest
     @ValueSource(bytes = {0x24, 0x25, 0x26, 0x27})
-    void shouldRefuseAStreamWhenItHasALegacyFormat(byte version) {
+    void shouldRejectLegacyFormats(byte version) {
         byte[] stream = {version, (byte) 0xB5, 0x2F, (byte) 0xFD, 0, (byte) 0x88, 0x40, 0, 1, 'x'};
 
         assertThatThrownBy(() -> decompress(ByteBuffer.wrap(stream), 100))
@@ -82,7 +82,7 @@ class ZstdCompressionTest {
     }
 
     @Test
-    void shouldLeaveSpaceForThreeBlocksWithinFourMebibytesWhenBothEndsAreOpen() {
+    void shouldKeepNativeMemoryWithinStreamBudget() {
         assertThat(zstd.nativeBytes()).isBetween(3L << 20, (4L << 20) - 3 * (132 << 10));
     }
 

@@ -95,21 +95,21 @@ class CrossSiteRequestIT {
     }
 
     @Test
-    void shouldKeepAPageFromTheApi() throws Exception {
+    void shouldRejectCrossSiteRequests() throws Exception {
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
-                LogLines refusals = LogLines.of(RejectionLog.class)) {
+                LogLines rejections = LogLines.of(RejectionLog.class)) {
             server.start();
 
             browse();
 
             assertThat(reached).isEmpty();
-            assertThat(refusals.texts()).anyMatch(line -> line.contains("rejected with status 403"));
+            assertThat(rejections.texts()).anyMatch(line -> line.contains("rejected with status 403"));
         }
     }
 
     /** Control for the previous test: without the guard, the requests reach the API. */
     @Test
-    void shouldSeeAllThreeRequestsWhereNothingGuardsTheApi() throws Exception {
+    void shouldReceiveCrossSiteRequestsWithoutGuard() throws Exception {
         try (ApiServer server = new ApiServer(url, api, Duration.ofSeconds(1))) {
             server.start();
 

@@ -114,7 +114,7 @@ class RelayDashboardIT {
     }
 
     @Test
-    void shouldShowEveryPairOfMembersAndWhichOneStops() throws Exception {
+    void shouldShowAllLinksAndFlagStoppedMember() throws Exception {
         start(Relays.A, Relays.B, Relays.C);
         open(1280, ColorScheme.LIGHT);
         assertThat(visible("#headline")).containsText("All 3 members are connected");
@@ -170,13 +170,13 @@ class RelayDashboardIT {
     }
 
     @Test
-    void shouldShowLeaderLagAndElectionWhenMessagesPass() throws Exception {
+    void shouldShowLeaderLagAndElection() throws Exception {
         start(Relays.A, Relays.B, Relays.C);
         open(1280, ColorScheme.LIGHT);
         assertThat(visible("#headline")).hasText("All 3 members are connected");
         assertThat(page.locator("#raft")).isHidden();
 
-        repeatUntil("#elections", "member-a started it", () -> {
+        repeatUntil("#elections", "Started by member-a", () -> {
             send(Relays.A, Relays.B, MessageType.MsgVote, 7, 0);
             send(Relays.A, Relays.C, MessageType.MsgVote, 7, 0);
             send(Relays.B, Relays.A, MessageType.MsgVoteResp, 7, 0);
@@ -194,7 +194,7 @@ class RelayDashboardIT {
         assertThat(visible("#elections")).containsText("member-a won term 7");
         browser.screenshot("relay-1280-lag");
 
-        repeatUntil("#headline", "^member-a leads, and all 3 members are connected$", () -> {
+        repeatUntil("#headline", "^member-a is the leader, and all 3 members are connected$", () -> {
             lagging.run();
             send(Relays.C, Relays.A, MessageType.MsgAppResp, 7, 1_500);
         });
@@ -209,7 +209,7 @@ class RelayDashboardIT {
     }
 
     @Test
-    void shouldTellEachOutageOnceAndAgreeOnDropsWhenTwoOfFourMembersStop() throws Exception {
+    void shouldShowOutagesAndConsistentDropCountsWhenMembersStop() throws Exception {
         start(Relays.A, Relays.B, Relays.C, D);
         open(400, ColorScheme.DARK);
         assertThat(visible("#headline")).hasText("All 4 members are connected");
@@ -245,7 +245,7 @@ class RelayDashboardIT {
     }
 
     @Test
-    void shouldShowTheCommandWhenTheClusterListsAMemberWithoutARoute() throws Exception {
+    void shouldShowProblemWhenMemberHasNoRoute() throws Exception {
         start(Relays::following, Relays.A, Relays.B, Relays.C);
         open(400, ColorScheme.LIGHT);
 
@@ -257,7 +257,7 @@ class RelayDashboardIT {
     }
 
     @Test
-    void shouldShowAnotherPairWhenItIsChosenByKeyboard() throws Exception {
+    void shouldSelectLinkWithKeyboard() throws Exception {
         start(Relays.A, Relays.B, Relays.C);
         open(1280, ColorScheme.LIGHT);
         assertThat(visible("#headline")).containsText("All 3 members are connected");

@@ -89,7 +89,7 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellTheNumbersOfStatusAndMetrics() throws Exception {
+    void shouldShowCountersFromStatusAndMetrics() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -113,8 +113,8 @@ class SidecarDashboardIT extends SidecarFixture {
                 .isEqualTo(1_234);
         assertThat(laneCell("Sent")).hasText("1,234");
         assertThat(laneCell("In doubt")).hasText(lane.get("inDoubt").getAsString());
-        assertThat(laneCell("Waiting")).hasText(lane.get("queuedMessages").getAsString());
-        assertThat(laneCell("Confirmed")).hasText("1,234");
+        assertThat(laneCell("Queued")).hasText(lane.get("queuedMessages").getAsString());
+        assertThat(laneCell("Acknowledged")).hasText("1,234");
         // The charts show only traffic between two samples, so keep sending.
         await().pollInSameThread().atMost(Chromium.TIMEOUT).untilAsserted(() -> {
             post(frames(1, 1));
@@ -123,7 +123,7 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldTellInWordsWhenAPeerStopsAndWhenItIsBack() throws Exception {
+    void shouldShowPeerOutageAndRecovery() throws Exception {
         a();
         attachNodeOfA();
         Sidecar b = b(Optional.empty());
@@ -154,7 +154,7 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldShowLeadersAndTheGroupsThatStandOutWhenThereAreMany() throws Exception {
+    void shouldShowLeaderCountsAndUnhealthyGroups() throws Exception {
         a();
         attachNodeOfA();
         b(Optional.empty());
@@ -215,7 +215,7 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldShowEachSnapshotOnceAndTheMovingOneFirstWhenManyGroupsSendOne() throws Exception {
+    void shouldListActiveSnapshotFirstWithoutDuplicates() throws Exception {
         a();
         b(Optional.empty());
         awaitStreams();
@@ -234,7 +234,7 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldShowProgressAndRetriesWhenASnapshotIsInterrupted() throws Exception {
+    void shouldShowProgressAndRetriesWhenSnapshotIsInterrupted() throws Exception {
         a();
         attachNodeOfA();
         Sidecar b = b(Optional.empty());
@@ -243,19 +243,19 @@ class SidecarDashboardIT extends SidecarFixture {
         limitSnapshots(100_000);
         postSnapshot(Envelope.NO_GROUP, 20 << 20);
         Locator row = visible("#snapshots li");
-        assertThat(row).containsText(Pattern.compile("To bert.* of 20 MiB, .*/s, ends in "));
+        assertThat(row).containsText(Pattern.compile("To bert.* of 20 MiB, .*/s, .* remaining"));
 
         b.close();
         b(Optional.empty());
 
-        assertThat(row).containsText(Pattern.compile("ends in .*Retries: .*The last: "));
+        assertThat(row).containsText(Pattern.compile("remaining.*Retries: .*Last error: "));
         browser.screenshot("sidecar-1280-snapshot");
         limitSnapshots(0);
         assertThat(row).containsText("20 MiB, finished");
     }
 
     @Test
-    void shouldFitEveryWindow() throws Exception {
+    void shouldFitDesktopAndMobileViewports() throws Exception {
         a();
         attachNodeOfA();
         b(Optional.empty());
@@ -279,7 +279,7 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldAskForTheTokenAndKeepItOnlyInTheTab() throws Exception {
+    void shouldPromptForTokenWithoutPersistingToken() throws Exception {
         startWithToken("s3cret");
         open(400, ColorScheme.LIGHT);
         assertThat(visible("#ask")).containsText("--node-token-file");
@@ -287,7 +287,7 @@ class SidecarDashboardIT extends SidecarFixture {
 
         page.keyboard().type("wrong");
         page.keyboard().press("Enter");
-        assertThat(visible("#ask")).containsText("This is not the token.");
+        assertThat(visible("#ask")).containsText("Invalid token.");
         page.keyboard().type("s3cret");
         page.keyboard().press("Enter");
 
@@ -304,7 +304,7 @@ class SidecarDashboardIT extends SidecarFixture {
     }
 
     @Test
-    void shouldNameEverythingForAScreenReader() throws Exception {
+    void shouldProvideAccessibleNames() throws Exception {
         a();
         attachNodeOfA();
         b(Optional.empty());

@@ -36,7 +36,8 @@ public final class LoopbackUrls {
             }
         }
         if (free.size() < count) {
-            throw new IllegalStateException("cannot find " + count + " free ports in the range " + FIRST + "-" + (FIRST + COUNT - 1));
+            throw new IllegalStateException(
+                    "cannot find " + count + " free ports in the range " + FIRST + "-" + (FIRST + COUNT - 1));
         }
         return free;
     }

@@ -76,8 +76,8 @@ public final class Diagnosis {
     public void snapshotFailing(MemberId peer, long group, int failures, String cause) {
         add(
                 Kind.SNAPSHOT_FAILING,
-                "Snapshot" + MessageText.ofGroup(group) + " to " + name(peer) + " failed " + failures
-                        + " times: " + cause);
+                "Snapshot" + MessageText.ofGroup(group) + " to " + name(peer) + " failed " + failures + " times: "
+                        + cause);
     }
 
     /** Records that a peer's send queue overflows repeatedly. */
@@ -180,7 +180,9 @@ public final class Diagnosis {
                 .filter(limits -> Math.abs(limits.local() - limits.peer()) > limits.local() / 10)
                 .ifPresent(limits -> add(
                         Kind.LIMITS_DIFFER,
-                        "Message size limits differ between " + name(from) + " (" + limits.local() + " bytes) and " + name(peer.id()) + " (" + limits.peer() + " bytes)" + ": set the same --max-message-bytes on both"));
+                        "Message size limits differ between " + name(from) + " (" + limits.local() + " bytes) and "
+                                + name(peer.id()) + " (" + limits.peer() + " bytes)"
+                                + ": set the same --max-message-bytes on both"));
     }
 
     private void add(Kind kind, String message) {

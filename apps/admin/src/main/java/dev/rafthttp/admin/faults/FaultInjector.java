@@ -129,7 +129,8 @@ public final class FaultInjector implements AutoCloseable {
         String type = MessageText.type(snapshot.message());
         for (ActiveRule rule : active.rules()) {
             FaultAction action = rule.rule().action();
-            if ((action == FaultAction.DROP || action == FaultAction.CUT) && rule.fires(snapshot, type, Lane.PIPELINE)) {
+            if ((action == FaultAction.DROP || action == FaultAction.CUT)
+                    && rule.fires(snapshot, type, Lane.PIPELINE)) {
                 path.dropped(snapshot.message(), LOST);
                 return true;
             }

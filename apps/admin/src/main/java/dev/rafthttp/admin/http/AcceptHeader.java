@@ -28,7 +28,8 @@ public final class AcceptHeader {
         Optional<String> type = of(request, offered);
         if (type.isEmpty()) {
             String accept = request.getHeaders().get(HttpHeader.ACCEPT);
-            String error = "unsupported Accept header \"" + accept + "\"; supported types: " + String.join(", ", offered);
+            String error =
+                    "unsupported Accept header \"" + accept + "\"; supported types: " + String.join(", ", offered);
             Json.error(response, callback, HttpStatus.NOT_ACCEPTABLE_406, error);
         }
         return type;

@@ -84,7 +84,14 @@ public final class ApiServer implements AutoCloseable {
             Handler api,
             int connections,
             ServiceThreads threads) {
-        this(listen, api, protectedApi -> guarded(listen, token, protectedApi), CLOSE_TIMEOUT, tls, connections, threads);
+        this(
+                listen,
+                api,
+                protectedApi -> guarded(listen, token, protectedApi),
+                CLOSE_TIMEOUT,
+                tls,
+                connections,
+                threads);
         token.map(ApiToken::new).ifPresent(ApiToken::warnIfFileIsInsecure);
     }
 
@@ -212,7 +219,10 @@ public final class ApiServer implements AutoCloseable {
         try {
             requests.shutdown().get(closeTimeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            LOG.info("aborting {} API requests still in flight after {} ms", requests.getCurrentRequestCount(), closeTimeout.toMillis());
+            LOG.info(
+                    "aborting {} API requests still in flight after {} ms",
+                    requests.getCurrentRequestCount(),
+                    closeTimeout.toMillis());
         } catch (ExecutionException e) {
             LOG.warn("failed to drain API requests", e);
         } catch (InterruptedException e) {

@@ -36,8 +36,8 @@ public final class BodyType {
         @Nullable String charset = MimeTypes.getCharsetFromContentType(type);
         boolean isUtf8 = charset == null || charset.equalsIgnoreCase("utf-8");
         if (given.size() > 1 || !List.of(supported).contains(bare) || !isUtf8) {
-            throw RejectedRequestException.unsupported("unsupported Content-Type " + String.join(", ", given) + ": expected "
-                    + expected + (isUtf8 ? "" : " in UTF-8"));
+            throw RejectedRequestException.unsupported("unsupported Content-Type " + String.join(", ", given)
+                    + ": expected " + expected + (isUtf8 ? "" : " in UTF-8"));
         }
         return bare;
     }

@@ -52,8 +52,7 @@ public final class JsonBody implements RequestBody.Sink {
     @Override
     public boolean bytes(ByteBuffer arrived) {
         if (body.size() + arrived.remaining() > MAX_BYTES) {
-            reject(RejectedRequestException.tooLarge(
-                    "request body exceeds the limit of " + MAX_BYTES + " bytes"));
+            reject(RejectedRequestException.tooLarge("request body exceeds the limit of " + MAX_BYTES + " bytes"));
             return false;
         }
         byte[] copy = new byte[arrived.remaining()];

@@ -93,7 +93,6 @@ public abstract class MemberResource extends Handler.Abstract {
     }
 
     private void unknown(MemberId id, Response response, Callback callback) {
-        Json.error(
-                response, callback, HttpStatus.NOT_FOUND_404, "unknown " + kind + " " + id + "; see GET " + list);
+        Json.error(response, callback, HttpStatus.NOT_FOUND_404, "unknown " + kind + " " + id + "; see GET " + list);
     }
 }

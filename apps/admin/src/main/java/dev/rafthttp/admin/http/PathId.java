@@ -16,8 +16,8 @@ public final class PathId {
      */
     public static MemberId parse(String hex) {
         if (!FORM.matcher(hex).matches()) {
-            throw new IllegalArgumentException(
-                    "invalid member ID \"" + hex + "\": expected 1 to 16 lowercase hexadecimal digits without leading zeros");
+            throw new IllegalArgumentException("invalid member ID \"" + hex
+                    + "\": expected 1 to 16 lowercase hexadecimal digits without leading zeros");
         }
         return MemberId.parse(hex);
     }

@@ -59,7 +59,8 @@ public final class Rejections {
             callback.failed(cause);
             return;
         }
-        JsonObject error = withError.apply("malformed HTTP request body at offset " + offset + ": " + cause.getMessage());
+        JsonObject error =
+                withError.apply("malformed HTTP request body at offset " + offset + ": " + cause.getMessage());
         log(request, HttpStatus.BAD_REQUEST_400, error);
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         Json.respond(response, callback, HttpStatus.BAD_REQUEST_400, error);

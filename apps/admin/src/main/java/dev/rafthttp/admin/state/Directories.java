@@ -63,14 +63,10 @@ public final class Directories implements AutoCloseable {
             return lock.directory();
         } catch (DirectoryInUseException e) {
             throw new CannotRunException(
-                    option + " \"" + directory + "\": cannot lock the directory: "
-                            + e.getMessage(),
-                    e);
+                    option + " \"" + directory + "\": cannot lock the directory: " + e.getMessage(), e);
         } catch (IOException e) {
             throw new CannotRunException(
-                    option + " \"" + directory + "\": cannot create or write the directory: "
-                            + Failures.brief(e),
-                    e);
+                    option + " \"" + directory + "\": cannot create or write the directory: " + Failures.brief(e), e);
         }
     }
 

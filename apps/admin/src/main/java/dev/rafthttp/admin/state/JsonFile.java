@@ -61,8 +61,7 @@ public final class JsonFile {
                 | UnsupportedOperationException
                 | ClassCastException
                 | NullPointerException e) {
-            throw new StateFileException(
-                    file, "cannot be read: " + Failures.brief(e) + "; repair or move the file", e);
+            throw new StateFileException(file, "cannot be read: " + Failures.brief(e) + "; repair or move the file", e);
         }
     }
 
@@ -84,7 +83,8 @@ public final class JsonFile {
         try {
             ByteBuffer bytes = ByteBuffer.wrap(Documents.text(document).getBytes(StandardCharsets.UTF_8));
             if (bytes.remaining() > MAX_BYTES) {
-                throw new IOException("content of " + bytes.remaining() + " bytes exceeds the limit of " + MAX_BYTES + " bytes");
+                throw new IOException(
+                        "content of " + bytes.remaining() + " bytes exceeds the limit of " + MAX_BYTES + " bytes");
             }
             Path directory = file.toAbsolutePath().resolveSibling("");
             DirectoryLock.create(directory);

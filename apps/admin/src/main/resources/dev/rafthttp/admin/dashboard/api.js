@@ -5,17 +5,17 @@ const TIMEOUT_MILLIS = 10_000;
 const needsToken = document.querySelector('meta[name="token"]').content === "needed";
 
 /** Thrown when the API token is missing or invalid. */
-export class NoToken extends Error {}
+export class TokenError extends Error {}
 
 /** Stores the token for the lifetime of the tab. */
 export function useToken(token) {
   sessionStorage.setItem(TOKEN, token);
 }
 
-async function ask(path, headers, signal) {
+async function request(path, headers, signal) {
   const token = sessionStorage.getItem(TOKEN);
   if (needsToken && !token) {
-    throw new NoToken("");
+    throw new TokenError("");
   }
   const response = await fetch(path, {
     headers: token ? { ...headers, Authorization: `Bearer ${token}` } : headers,
@@ -24,7 +24,7 @@ async function ask(path, headers, signal) {
   });
   if (response.status === 401) {
     sessionStorage.removeItem(TOKEN);
-    throw new NoToken("This is not the token.");
+    throw new TokenError("Invalid token.");
   }
   if (!response.ok) {
     throw new Error(`${path} returned ${response.status}`);
@@ -33,19 +33,19 @@ async function ask(path, headers, signal) {
 }
 
 /** Fetches a JSON document. */
-export async function document_(path) {
-  return (await ask(path, {}, AbortSignal.timeout(TIMEOUT_MILLIS))).json();
+export async function fetchJson(path) {
+  return (await request(path, {}, AbortSignal.timeout(TIMEOUT_MILLIS))).json();
 }
 
 /** Fetches the metrics in the Prometheus text format. */
 export async function metrics() {
-  return (await ask("/metrics", {}, AbortSignal.timeout(TIMEOUT_MILLIS))).text();
+  return (await request("/metrics", {}, AbortSignal.timeout(TIMEOUT_MILLIS))).text();
 }
 
 /** Passes batches of lines from a streaming response to a callback, until the response ends or is aborted. */
-export async function lines(path, headers, signal, opened, take) {
-  const response = await ask(path, headers, signal);
-  opened();
+export async function lines(path, headers, signal, onOpen, onData) {
+  const response = await request(path, headers, signal);
+  onOpen();
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (;;) {
@@ -55,7 +55,7 @@ export async function lines(path, headers, signal, opened, take) {
     }
     const all = (rest + value).split("\n");
     rest = all.pop();
-    take(all);
+    onData(all);
   }
 }
 
@@ -63,14 +63,14 @@ export async function lines(path, headers, signal, opened, take) {
  * Reads server-sent events. Uses fetch() because EventSource cannot send an Authorization header.
  *
  * @param after the ID of the last received event
- * @param take called with the name, data and ID of each event
+ * @param onData called with the name, data and ID of each event
  */
-export async function events(after, signal, opened, take) {
+export async function events(after, signal, onOpen, onData) {
   let event = {};
-  await lines("/v1/events", { "Last-Event-ID": after }, signal, opened, (some) => {
-    for (const line of some) {
+  await lines("/v1/events", { "Last-Event-ID": after }, signal, onOpen, (batch) => {
+    for (const line of batch) {
       if (line === "") {
-        take(event.event, JSON.parse(event.data), event.id);
+        onData(event.event, JSON.parse(event.data), event.id);
         event = {};
       } else {
         const colon = line.indexOf(": ");

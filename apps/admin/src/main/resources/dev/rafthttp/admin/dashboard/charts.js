@@ -6,7 +6,7 @@ import { rate } from "./words.js";
 const HEIGHT = 132;
 
 /** Requests use solid lines; responses use dashed lines of the same color. */
-const COLOURS = {
+const COLORS = {
   MsgApp: "blue",
   MsgHeartbeat: "violet",
   MsgProp: "green",
@@ -20,24 +20,24 @@ const DASH = [5, 3];
 /** Colors for series other than message types. */
 export const PALETTE = ["blue", "orange", "violet", "teal", "green", "red", "grey"];
 
-function styleOf({ name, colour: own }) {
-  return { colour: own ?? COLOURS[name.replace(/Resp$/, "")] ?? "grey", dash: name.endsWith("Resp") ? DASH : [] };
+function styleOf({ name, color: own }) {
+  return { color: own ?? COLORS[name.replace(/Resp$/, "")] ?? "grey", dash: name.endsWith("Resp") ? DASH : [] };
 }
 
-function colour(name) {
+function color(name) {
   return getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 }
 
 function swatch(style) {
   const line = shape("line", { x1: 0, y1: 5, x2: 18, y2: 5, class: "swatch", "stroke-dasharray": style.dash.join(" ") });
-  line.style.stroke = `var(--${style.colour})`;
+  line.style.stroke = `var(--${style.color})`;
   return shape("svg", { width: 18, height: 10, "aria-hidden": "true" }, line);
 }
 
 /** A line chart. The plot is recreated when its series, its width or the color scheme changes. */
 export class Chart {
   #plot;
-  #made = "";
+  #renderedKey = "";
   #title;
   #canvas = element("div", { class: "plot", "aria-hidden": "true" });
   #legend = element("ul", { class: "legend" });
@@ -62,11 +62,11 @@ export class Chart {
     write(this.#title.firstChild, title);
     const sorted = [...lines].sort((a, b) => (b.values.at(-1) ?? 0) - (a.values.at(-1) ?? 0) || (a.name < b.name ? -1 : 1));
     const width = Math.floor(this.#canvas.clientWidth);
-    const wanted = [width, colour("ink"), range, ...lines.map((each) => each.name).sort()].join();
+    const wanted = [width, color("ink"), range, ...lines.map((each) => each.name).sort()].join();
     const drawn = [...lines].sort((a, b) => (a.name < b.name ? -1 : 1));
     this.#data = [times, ...drawn.map((each) => each.values)];
-    if (width > 0 && wanted !== this.#made) {
-      this.#made = wanted;
+    if (width > 0 && wanted !== this.#renderedKey) {
+      this.#renderedKey = wanted;
       this.#plot?.destroy();
       this.#plot = new uPlot(this.#options(width, drawn, range), this.#data, this.#canvas);
     } else {
@@ -90,9 +90,9 @@ export class Chart {
 
   #options(width, lines, range) {
     const axis = {
-      stroke: colour("soft"),
+      stroke: color("soft"),
       font: `11px ${getComputedStyle(document.body).fontFamily}`,
-      grid: { stroke: colour("line"), width: 1 },
+      grid: { stroke: color("line"), width: 1 },
       ticks: { show: false },
     };
     return {
@@ -113,7 +113,7 @@ export class Chart {
         {},
         ...lines.map((each) => {
           const style = styleOf(each);
-          return { stroke: colour(style.colour), width: 1.5, dash: style.dash, points: { show: false }, spanGaps: each.spans ?? false };
+          return { stroke: color(style.color), width: 1.5, dash: style.dash, points: { show: false }, spanGaps: each.spans ?? false };
         }),
       ],
     };

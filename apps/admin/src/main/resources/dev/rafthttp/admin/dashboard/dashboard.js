@@ -1,6 +1,6 @@
 // The dashboard's entry point. Polls the status every second and after each event.
 
-import { NoToken, document_, events, metrics, useToken } from "./api.js";
+import { TokenError, fetchJson, events, metrics, useToken } from "./api.js";
 import { Chart, PALETTE } from "./charts.js";
 import { $, children, element, mark, narrow, write } from "./dom.js";
 import { addEvent, forgetEvents, showEvents } from "./events.js";
@@ -28,7 +28,7 @@ let run;
 let seen = ALL_EVENTS;
 let lastResponse;
 let first;
-let lastNews;
+let lastAnnouncement;
 
 // Rendering.
 
@@ -36,12 +36,12 @@ let lastNews;
 function healthy({ members, self, raft, nameOf }) {
   const others = members.length - (self ? 1 : 0);
   if (others === 0) {
-    return ["", "There are no peers"];
+    return ["", "No peers"];
   }
   const name = self ? "peers" : "members";
   const all = `${others === 1 ? "The peer is" : others === 2 ? `Both ${name} are` : `All ${others} ${name} are`} connected`;
   const led = raft.groups?.states.led;
-  const leaders = led > 1 ? `${count(led)} groups have a leader` : raft.leader && `${nameOf(raft.leader)} leads`;
+  const leaders = led > 1 ? `${count(led)} groups have a leader` : raft.leader && `${nameOf(raft.leader)} is the leader`;
   return ["good", leaders ? `${leaders}, and ${all.toLowerCase()}` : all];
 }
 
@@ -51,9 +51,9 @@ function showVerdict() {
   mark($("verdict"), "data-state", state);
   write($("headline"), words);
   // Announce the headline to screen readers only if more than its durations and counts changed.
-  const news = words.replace(/[\d.,]+ (m?s|min|h|entr\w+)\b/g, "");
-  mark($("headline"), "aria-live", news === lastNews ? "off" : "polite");
-  lastNews = news;
+  const announcement = words.replace(/[\d.,]+ (m?s|min|h|entr\w+)\b/g, "");
+  mark($("headline"), "aria-live", announcement === lastAnnouncement ? "off" : "polite");
+  lastAnnouncement = announcement;
   document.title = `${state === "bad" ? "● " : ""}${words} – rafthttp`;
   children($("problems"), others, (each) => each.message, () => element("li"), (item, each) => write(item, each.message));
   const total = (kind) => cluster.links.reduce((all, each) => all + (history.rates(kind, each).at(-1) ?? 0), 0);
@@ -62,13 +62,13 @@ function showVerdict() {
   const parts = cluster.self
     ? [`${rate(total("sent"))} messages/s sent`, `${rate(total("received"))} received`]
     : [`${rate(total("sent"))} messages/s`];
-  parts.push(`${count(waiting)} waiting`, `${dropped === 0 ? "none" : count(dropped)} dropped since the start`);
+  parts.push(`${count(waiting)} queued`, `${dropped === 0 ? "none" : count(dropped)} dropped since startup`);
   const compressed = bytesOf(cluster.links);
   if (compressed.bytesBefore > 0) {
     parts.push(`compression ${saved(compressed)}`);
   }
   if (cluster.node?.attached && cluster.node.waitingMessages > 0) {
-    parts.push(`${count(cluster.node.waitingMessages)} wait for the node`);
+    parts.push(`${count(cluster.node.waitingMessages)} queued for the node`);
   }
   const mismatches = cluster.links.reduce((all, each) => all + each.mismatches, 0);
   if (mismatches > 0) {
@@ -83,9 +83,9 @@ function laneState([name, lane]) {
   const isPost = name === "pipeline";
   const failure = !lane.attached && !isPost && lane.lastFailure ? `: ${cluster.plain(lane.lastFailure.reason)}` : "";
   const { compression, checksums } = lane.encoding;
-  const ways = [lane.batched && "in batches", compression, checksums && "checksums"].filter(Boolean).join(", ");
+  const features = [lane.batched && "batched", compression, checksums && "checksums"].filter(Boolean).join(", ");
   const [state, word] = isPost ? ["", "posts"] : lane.attached ? ["good", "attached"] : ["bad", "detached"];
-  return [state, word, failure || (ways && ` ${ways}`)];
+  return [state, word, failure || (features && ` ${features}`)];
 }
 
 function laneColumns(link) {
@@ -98,10 +98,10 @@ function laneColumns(link) {
     { title: "State", show: stated(laneState) },
     number("Sent", (lane) => count(lane.sent)),
     // etcd's streams have no acknowledgments. Its POSTs have responses, but a relay does not count them.
-    number("Confirmed", (lane, name) => (lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–")),
-    number("Waiting", (lane) => count(lane.queuedMessages)),
+    number("Acknowledged", (lane, name) => (lane.delivered !== null && (link.dialect === "push" || name === "pipeline") ? count(lane.delivered) : "–")),
+    number("Queued", (lane) => count(lane.queuedMessages)),
     number("Round trip", roundTrip),
-    { ...number("Compression", compression), isLeftOut: link.bytesBefore === 0 },
+    { ...number("Compression", compression), isHidden: link.bytesBefore === 0 },
     number("In doubt", (lane) => count(lane.inDoubt)),
     number("Dropped", (lane) => reasons(lane.dropped) || "0"),
   ];
@@ -132,8 +132,8 @@ $("raft-charts").append(raftCharts.commits.element, raftCharts.lag.element);
 function showRaftCharts() {
   $("log").hidden = cluster.raft.commit === undefined;
   if (!$("log").hidden) {
-    raftCharts.commits.show("Committed", history.times, [{ name: "", values: history.commitRates(), colour: "blue" }], WINDOW_SECONDS);
-    const lags = cluster.members.map(({ id, name }, i) => ({ name, values: history.lags(id), colour: PALETTE[i % PALETTE.length] }));
+    raftCharts.commits.show("Committed", history.times, [{ name: "", values: history.commitRates(), color: "blue" }], WINDOW_SECONDS);
+    const lags = cluster.members.map(({ id, name }, i) => ({ name, values: history.lags(id), color: PALETTE[i % PALETTE.length] }));
     raftCharts.lag.show("Lag", history.times, lags.filter(({ values }) => values.some((each) => each !== null)), WINDOW_SECONDS);
   }
 }
@@ -141,7 +141,7 @@ function showRaftCharts() {
 const charts = {
   sent: new Chart("", "messages/s"),
   received: new Chart("", "messages/s"),
-  waiting: new Chart("Waiting", "messages"),
+  waiting: new Chart("Queued", "messages"),
   trips: new Chart("Round trip", "ms"),
 };
 $("charts").append(...Object.values(charts).map((each) => each.element));
@@ -155,7 +155,7 @@ function showLink() {
   const [from, to] = [cluster.nameOf(link.from), cluster.nameOf(link.to)];
   write($("link-title"), `${from} → ${to}`);
   const facts = [link.urls.join(", "), `dialect ${link.dialect}`];
-  facts.push(link.activeSince ? `active since ${time(link.activeSince)}` : "not active");
+  facts.push(link.activeSince ? `active since ${time(link.activeSince)}` : "inactive");
   if (link.droppedSum > 0) {
     facts.push(`dropped: ${reasons(link.dropped)}`);
   }
@@ -169,12 +169,12 @@ function showLink() {
   showTable($("lanes"), laneColumns(link), LANES.map((lane) => [lane, link.lanes[lane]]), ([name]) => name);
 
   const byType = (kind) => history.ratesByType(kind, link).map(({ type, rates }) => ({ name: type, values: rates }));
-  charts.sent.show(cluster.form === "relay" ? "Passed on" : `Sent to ${to}`, history.times, byType("sent"), WINDOW_SECONDS);
+  charts.sent.show(cluster.form === "relay" ? "Forwarded" : `Sent to ${to}`, history.times, byType("sent"), WINDOW_SECONDS);
   charts.received.element.hidden = !cluster.self;
   if (cluster.self) {
     charts.received.show(`Received from ${to}`, history.times, byType("received"), WINDOW_SECONDS);
   }
-  charts.waiting.show("Waiting", history.times, [{ name: "all lanes", values: history.values("waiting", link) }], WINDOW_SECONDS);
+  charts.waiting.show("Queued", history.times, [{ name: "all lanes", values: history.values("waiting", link) }], WINDOW_SECONDS);
   const trips = history.roundTrips(link);
   charts.trips.element.hidden = trips.every((each) => each === null);
   if (!charts.trips.element.hidden) {
@@ -184,7 +184,7 @@ function showLink() {
 
 /** Returns the snapshot rows: active transfers, then queued ones, then those known only from events. */
 function snapshotRows() {
-  const underWay = cluster.links.flatMap((link) =>
+  const inFlight = cluster.links.flatMap((link) =>
     link.snapshots.map((each, i) => {
       const [here, peer] = [cluster.nameOf(link.from), cluster.nameOf(link.to)];
       const isSent = each.direction === "to";
@@ -193,10 +193,10 @@ function snapshotRows() {
       return { ...each, id: isSent && id, key: `${link.key} ${i}`, way: cluster.self ? `${isSent ? "To" : "From"} ${peer}` : ends };
     }),
   );
-  underWay.sort((a, b) => (a.state === "queued") - (b.state === "queued"));
-  const ids = new Set(underWay.map(({ id }) => id));
+  inFlight.sort((a, b) => (a.state === "queued") - (b.state === "queued"));
+  const ids = new Set(inFlight.map(({ id }) => id));
   const others = [...snapshots.values()].reverse().filter(({ id }) => !ids.has(id));
-  return [...underWay, ...others.map((each) => ({ ...each, key: each.id, way: `To ${cluster.nameOf(each.peer)}` }))];
+  return [...inFlight, ...others.map((each) => ({ ...each, key: each.id, way: `To ${cluster.nameOf(each.peer)}` }))];
 }
 
 function showSnapshots() {
@@ -217,7 +217,7 @@ function showSnapshots() {
     }
     mark(row, "data-state", { failed: "bad", finished: "good", resuming: "warn" }[each.state] ?? "");
     write(words, cluster.plain(progress(each)));
-    write(retries, each.lastError ? `Retries: ${reasons(each.retries)}. The last: ${cluster.plain(each.lastError)}` : "");
+    write(retries, each.lastError ? `Retries: ${reasons(each.retries)}. Last error: ${cluster.plain(each.lastError)}` : "");
   });
 }
 
@@ -247,7 +247,7 @@ function live(state, word) {
 let watching;
 
 async function refresh() {
-  const status = await document_("/v1/status");
+  const status = await fetchJson("/v1/status");
   lastResponse = new Date();
   if (status.run !== run) {
     run = status.run;
@@ -260,7 +260,7 @@ async function refresh() {
   write($("who"), `${self} · cluster ${status.cluster}`);
 }
 
-function take(kind, data, id) {
+function onEvent(kind, data, id) {
   seen = id;
   if (kind === "run" || kind === "snapshot-receiving") {
     return;
@@ -276,7 +276,7 @@ function take(kind, data, id) {
 }
 
 /** Runs a task periodically, or immediately on request. */
-class Repeated {
+class Poller {
   #wake = () => {};
   #isWanted = false;
 
@@ -302,7 +302,7 @@ class Repeated {
   }
 }
 
-const statuses = new Repeated();
+const statuses = new Poller();
 
 async function watch() {
   const end = new AbortController();
@@ -312,17 +312,17 @@ async function watch() {
     show();
     await Promise.race([
       events(seen, end.signal, () => live("good", "Live"), (...event) => {
-        take(...event);
+        onEvent(...event);
         statuses.now();
       }).then(() => {
-        throw new Error("the events ended");
+        throw new Error("event stream closed");
       }),
       statuses.run(end.signal, () => STATUS_MILLIS, async () => {
         await refresh();
         show();
       }),
       // A rate requires two samples, so collect the first few more quickly.
-      new Repeated().run(end.signal, () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS), async () => {
+      new Poller().run(end.signal, () => (history.times.length < 5 ? STATUS_MILLIS : SAMPLE_MILLIS), async () => {
         history.add(await metrics());
       }),
     ]);
@@ -335,7 +335,7 @@ function askForToken(why) {
   $("ask").hidden = false;
   $("main").hidden = true;
   live("waiting", "Waiting for the token");
-  write($("token-note"), `${why} The token is in the file of --node-token-file. This tab keeps it until it is closed.`.trim());
+  write($("token-note"), `${why} Enter the token from --node-token-file. It is stored until you close this tab.`.trim());
   $("token").focus();
   return new Promise((given) => {
     $("ask").onsubmit = (event) => {
@@ -372,7 +372,7 @@ for (;;) {
   try {
     await watch();
   } catch (e) {
-    if (e instanceof NoToken) {
+    if (e instanceof TokenError) {
       await askForToken(e.message);
     } else if (document.visibilityState === "visible") {
       live("bad", lastResponse ? `No response since ${time(lastResponse)}` : "No response");

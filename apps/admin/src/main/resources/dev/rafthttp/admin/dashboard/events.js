@@ -3,10 +3,10 @@
 import { children, element, mark, write } from "./dom.js";
 import { count, list, sentence, span, time } from "./words.js";
 
-const MOST_EVENTS = 200;
+const MAX_EVENTS = 200;
 
 /** Events that are redundant with the outages in the status. */
-const OF_OUTAGES = new Set(["peer-active", "peer-inactive", "unreachable", "lane-attached"]);
+const OUTAGE_EVENTS = new Set(["peer-active", "peer-inactive", "unreachable", "lane-attached"]);
 
 /** Time for a member's streams to open or close after it starts or stops. */
 const MARGIN_MILLIS = 6000;
@@ -24,29 +24,29 @@ const SUBJECTS = {
 };
 
 /** Ordered newest first. */
-const told = [];
+const recent = [];
 
 export function forgetEvents() {
-  told.length = 0;
+  recent.length = 0;
 }
 
 export function addEvent(kind, data, id) {
   // Skip "peer unreachable" rejections, which a relay emits for every stream request during an outage.
-  if (!OF_OUTAGES.has(kind) && !(kind === "request-refused" && data.reason === "peer unreachable")) {
-    told.unshift({ key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(), kind, data, at: new Date(data.time ?? Date.now()) });
-    told.length = Math.min(told.length, MOST_EVENTS);
+  if (!OUTAGE_EVENTS.has(kind) && !(kind === "request-refused" && data.reason === "peer unreachable")) {
+    recent.unshift({ key: (SUBJECTS[kind]?.(data) ?? [kind, id]).join(), kind, data, at: new Date(data.time ?? Date.now()) });
+    recent.length = Math.min(recent.length, MAX_EVENTS);
   }
 }
 
 function isPartOf({ kind, data, at }, { member, started, ended }) {
   const isSymptom = kind === "lane-detached" || (kind === "request-refused" && data.status >= 500);
-  const isMeanwhile = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);
-  return isSymptom && isMeanwhile && [data.from, data.to, data.frontend].includes(member);
+  const isDuring = at >= Date.parse(started) - MARGIN_MILLIS && (!ended || at <= Date.parse(ended) + MARGIN_MILLIS);
+  return isSymptom && isDuring && [data.from, data.to, data.frontend].includes(member);
 }
 
 function outageLine({ member, from, started, ended, interruptions, reason }, name) {
   const lasted = span(((ended ? Date.parse(ended) : Date.now()) - Date.parse(started)) / 1000);
-  const others = `from ${list(from.map(name).sort())} for ${lasted}${interruptions > 1 ? `, lost ${count(interruptions)} times` : ""}`;
+  const others = `from ${list(from.map(name).sort())} for ${lasted}${interruptions > 1 ? `, disconnected ${count(interruptions)} times` : ""}`;
   // Strip the peer ID, because the line already names the member.
   const why = reason ? `: ${reason.replace(/^peer \w+ cannot be reached at (\S+): (.*)/, "$2 ($1)")}` : "";
   return {
@@ -61,13 +61,13 @@ function outageLine({ member, from, started, ended, interruptions, reason }, nam
 /** Detects the duplicate of a cut link, which both ends report as an outage. */
 function isMirror(outage, all) {
   const isSingle = (each, from) => each.from.length === 1 && each.from[0] === from;
-  const isAtOnce = (other) => Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;
-  return all.some((other) => other.member < outage.member && isSingle(outage, other.member) && isSingle(other, outage.member) && isAtOnce(other));
+  const isSimultaneous = (other) => Math.abs(Date.parse(other.started) - Date.parse(outage.started)) < MARGIN_MILLIS && !other.ended === !outage.ended;
+  return all.some((other) => other.member < outage.member && isSingle(outage, other.member) && isSingle(other, outage.member) && isSimultaneous(other));
 }
 
 export function showEvents(parent, { raft: { outages }, nameOf, plain }) {
   const newest = new Map();
-  for (const event of told.filter((each) => !outages.some((outage) => isPartOf(each, outage)))) {
+  for (const event of recent.filter((each) => !outages.some((outage) => isPartOf(each, outage)))) {
     if (!newest.has(event.key)) {
       const [state, words] = sentence(event.kind, event.data, nameOf);
       newest.set(event.key, { ...event, state, words });

@@ -40,13 +40,13 @@ function listColumns({ self, links, nameOf }, history) {
     { title: self ? "Peer" : "From → to", show: name },
     { title: "State", show: stated((link) => [link.state, link.word, since(link)]) },
     { title: self ? "Sent/s" : "Messages/s", show: rates("sent"), isNumber: true },
-    { title: "Received/s", show: rates("received"), isNumber: true, isLeftOut: !self },
-    { title: "Waiting", show: text((link) => count(link.waiting)), isNumber: true },
+    { title: "Received/s", show: rates("received"), isNumber: true, isHidden: !self },
+    { title: "Queued", show: text((link) => count(link.waiting)), isNumber: true },
     {
       title: "Round trip",
       show: text((link) => (link.roundTripNanos === null || !link.activeSince ? "–" : duration(link.roundTripNanos))),
       isNumber: true,
-      isLeftOut: links.every((link) => link.roundTripNanos === null),
+      isHidden: links.every((link) => link.roundTripNanos === null),
     },
     { title: "In doubt", show: text((link) => count(link.inDoubt)), isNumber: true },
     { title: "Dropped", show: text((link) => count(link.droppedSum)), isNumber: true },
@@ -66,7 +66,7 @@ function matrixColumns({ members, links }, history) {
     }
     const anchor = cell.firstChild;
     const word = link.state === "good" ? `${rate(history.rates("sent", link).at(-1))}/s` : link.state === "bad" ? "down" : link.isSlow ? "slow" : "partial";
-    const counts = [link.waiting > 0 && `${count(link.waiting)} waiting`, link.droppedSum > 0 && `${count(link.droppedSum)} dropped`].filter(Boolean);
+    const counts = [link.waiting > 0 && `${count(link.waiting)} queued`, link.droppedSum > 0 && `${count(link.droppedSum)} dropped`].filter(Boolean);
     mark(anchor, "href", `#${link.key}`);
     mark(anchor, "data-state", link.state);
     mark(anchor, "aria-label", `${from.name} → ${to.name}: ${[link.word, ...counts].join(", ")}`);

@@ -6,7 +6,7 @@ import { rate } from "./words.js";
 const WIDTH = 360;
 
 /** Larger clusters leave no room for rate labels. */
-const MOST_WITH_NUMBERS = 3;
+const MAX_LABELED_MEMBERS = 3;
 
 /** Distance from a member's center to its arrows. */
 const CLEARANCE = 24;
@@ -67,7 +67,7 @@ function arrow(direction, from, to, hasNumber) {
 function node(member, { x, y }, isAbove, cluster) {
   const isLeader = member.id === cluster.raft.leader;
   const name = member.name.length > 14 ? `${member.name.slice(0, 13)}…` : member.name;
-  const roles = [isLeader && "leader", member.id === (cluster.self ?? cluster.local) && "here"].filter(Boolean).join(", ");
+  const roles = [isLeader && "leader", member.id === (cluster.self ?? cluster.local) && "local"].filter(Boolean).join(", ");
   return shape(
     "g",
     { class: isLeader ? "member leader" : "member", "data-state": member.isReached ? "good" : "bad", "data-key": member.id },
@@ -82,10 +82,10 @@ export function draw(svg, cluster, history) {
   const { members, links, raft, nameOf } = cluster;
   const { height, all } = places(members, cluster.self);
   const at = new Map(members.map((member, i) => [member.id, all[i]]));
-  const arrows = directions(cluster, history).map((each) => arrow(each, at.get(each.from), at.get(each.to), members.length <= MOST_WITH_NUMBERS));
+  const arrows = directions(cluster, history).map((each) => arrow(each, at.get(each.from), at.get(each.to), members.length <= MAX_LABELED_MEMBERS));
   const nodes = members.map((member, i) => node(member, all[i], members.length > 2 && all[i].y < height / 2 - 10, cluster));
   const words = links.map((link) => `${nameOf(link.from)} to ${nameOf(link.to)}: ${link.word}`);
   svg.setAttribute("viewBox", `0 0 ${WIDTH} ${height}`);
-  svg.setAttribute("aria-label", [...(raft.leader ? [`${nameOf(raft.leader)} leads`] : []), ...words].join(". "));
+  svg.setAttribute("aria-label", [...(raft.leader ? [`${nameOf(raft.leader)} is the leader`] : []), ...words].join(". "));
   svg.replaceChildren(...arrows, ...nodes);
 }

@@ -29,7 +29,7 @@ function showFacts({ raft, nameOf }) {
   const { connected, voters, needed, tolerates, assumed } = raft.quorum;
   const spare = tolerates < 0 ? `needs ${needed}` : tolerates === 0 ? "tolerates no failure" : plural(tolerates, "tolerates 1 failure", "tolerates # failures");
   const state = tolerates < 0 ? "bad" : connected < voters ? "warn" : "";
-  showFact("quorum", state, `${connected} of ${voters}`, assumed ? `${spare}, if all members vote` : spare);
+  showFact("quorum", state, `${connected} of ${voters}`, assumed ? `${spare}, assuming no learners` : spare);
 }
 
 function followerState({ responding, match, lagSeconds }) {
@@ -37,7 +37,7 @@ function followerState({ responding, match, lagSeconds }) {
     return ["bad", "no response"];
   }
   if (match === undefined) {
-    return ["warn", "probed"];
+    return ["warn", "probing"];
   }
   return lagSeconds >= 1 ? ["warn", "behind"] : ["good", "up to date"];
 }
@@ -47,9 +47,9 @@ function showFollowers({ raft, nameOf }) {
   const columns = [
     { title: "Member", show: text((each) => nameOf(each.member)) },
     { title: "State", show: stated(followerState) },
-    { title: "Match index", show: text((each) => known(each.match, count)), isNumber: true, isLeftOut: narrow.matches },
-    { title: "Lag, entries", show: text((each) => known(each.lagEntries, count)), isNumber: true },
-    { title: "Lag, time", show: text((each) => known(each.lagSeconds, span)), isNumber: true },
+    { title: "Match index", show: text((each) => known(each.match, count)), isNumber: true, isHidden: narrow.matches },
+    { title: "Lag (entries)", show: text((each) => known(each.lagEntries, count)), isNumber: true },
+    { title: "Lag (time)", show: text((each) => known(each.lagSeconds, span)), isNumber: true },
   ];
   const rows = [...raft.followers].sort((a, b) => nameOf(a.member).localeCompare(nameOf(b.member), "en", { numeric: true }));
   showTable($("followers").querySelector("table"), columns, rows, (each) => each.member);
@@ -61,7 +61,7 @@ function outcome(election, name) {
     return ["bad", `No winner yet, after ${plural(campaigns, "1 campaign", "# campaigns")}`];
   }
   if (election.outcome === "failed") {
-    return ["warn", `${name(winner)} stayed leader in term ${count(term)}`];
+    return ["warn", `${name(winner)} remained leader in term ${count(term)}`];
   }
   const took = campaigns > 0 ? ` in ${span((Date.parse(ended) - Date.parse(started)) / 1000)}` : "";
   const many = campaigns > 1 ? `, after ${count(campaigns)} campaigns` : "";
@@ -70,16 +70,16 @@ function outcome(election, name) {
 
 function cause({ initiator, transfer, previousLeader, silentSeconds }, name) {
   if (!initiator) {
-    return "No request for a vote passed here.";
+    return "No vote request was observed.";
   }
   if (transfer) {
-    return `${name(initiator)} started it, because the leader handed over.`;
+    return `Started by ${name(initiator)} for a leadership transfer.`;
   }
   if (initiator === previousLeader) {
-    return `${name(initiator)} started it, after it had stepped down.`;
+    return `Started by ${name(initiator)} after stepping down.`;
   }
-  const silence = previousLeader ? `, ${span(silentSeconds)} after the last message of ${name(previousLeader)}` : "";
-  return `${name(initiator)} started it${silence}.`;
+  const silence = previousLeader ? `, ${span(silentSeconds)} after the last message from ${name(previousLeader)}` : "";
+  return `Started by ${name(initiator)}${silence}.`;
 }
 
 function showElections({ raft, nameOf }) {
@@ -112,21 +112,21 @@ function showGroups({ raft: { groups }, members, nameOf }) {
   }
   const { led, quiet, leaderless } = groups.states;
   const parts = [`${count(led)} with a leader`, `${count(leaderless)} without`, quiet > 0 && `${count(quiet)} quiet`];
-  parts.push(groups.untrackedMessages > 0 && `${count(groups.untrackedMessages)} messages of further groups were not observed`);
+  parts.push(groups.untrackedMessages > 0 && `${count(groups.untrackedMessages)} messages from untracked groups`);
   write($("groups-title"), plural(led + quiet + leaderless, "1 group", "# groups"));
   write($("groups-facts"), parts.filter(Boolean).join(" · "));
   const share = (cell, { id, name }) => {
     if (!cell.firstChild) {
       cell.append(element("progress"), element("b"));
     }
-    mark(cell.firstChild, "aria-label", `Groups that ${name} leads`);
+    mark(cell.firstChild, "aria-label", `Groups led by ${name}`);
     cell.firstChild.max = Math.max(1, led);
     cell.firstChild.value = groups.leaders[id] ?? 0;
     write(cell.lastChild, count(groups.leaders[id] ?? 0));
   };
   const group = { title: "Group", show: text((each) => each.group) };
   const number = (title, of) => ({ title, show: text(of), isNumber: true });
-  showList("leaders", [{ title: "Member", show: text((each) => each.name) }, { title: "Leads", show: share, isNumber: true }], members, (each) => each.id);
+  showList("leaders", [{ title: "Member", show: text((each) => each.name) }, { title: "Groups led", show: share, isNumber: true }], members, (each) => each.id);
   showList(
     "leaderless",
     [group, { title: "Last leader", show: text((each) => known(each.lastLeader, nameOf)) }, number("For", (each) => span(each.silentSeconds))],

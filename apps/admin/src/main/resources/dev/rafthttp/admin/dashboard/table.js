@@ -22,7 +22,7 @@ export const stated = (of) => (cell, item) => {
  * @param columns the columns, each with a title and a cell renderer; the first is the row header
  */
 export function showTable(table, columns, rows, keyOf) {
-  const shown = columns.filter((each) => !each.isLeftOut);
+  const shown = columns.filter((each) => !each.isHidden);
   const titles = JSON.stringify(shown.map((each) => each.title));
   if (table.dataset.titles !== titles) {
     table.dataset.titles = titles;

@@ -5,7 +5,7 @@ import { children, element, mark, write } from "./dom.js";
 import { count } from "./words.js";
 
 /** Older lines are discarded. */
-const MOST_LINES = 200;
+const MAX_LINES = 200;
 
 const TYPES = [
   "MsgApp", "MsgAppResp", "MsgHeartbeat", "MsgHeartbeatResp", "MsgProp", "MsgVote", "MsgVoteResp", "MsgPreVote",
@@ -46,12 +46,12 @@ export function tap(name) {
       : element("li", {}, line);
   }
 
-  function take(some) {
-    for (const line of some) {
+  function onLines(batch) {
+    for (const line of batch) {
       seen += 1;
       newest.unshift({ number: seen, line });
     }
-    newest.length = Math.min(newest.length, MOST_LINES);
+    newest.length = Math.min(newest.length, MAX_LINES);
     if (isDrawn) {
       isDrawn = false;
       setTimeout(draw, 250);
@@ -65,10 +65,10 @@ export function tap(name) {
     newest = [];
     try {
       const query = type.value ? `?type=${type.value}` : "";
-      await lines(`/v1/tap${query}`, { Accept: "text/plain" }, end.signal, () => write(note, "0 messages"), take);
+      await lines(`/v1/tap${query}`, { Accept: "text/plain" }, end.signal, () => write(note, "0 messages"), onLines);
     } catch (e) {
       if (!end.signal.aborted) {
-        write(note, `Ended: ${e.message}`);
+        write(note, `Stopped: ${e.message}`);
       }
     } finally {
       if (reading === end) {

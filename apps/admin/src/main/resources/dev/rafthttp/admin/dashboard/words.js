@@ -45,7 +45,7 @@ export function withoutExceptions(text) {
   );
 }
 
-const FAILURES = { EOF: "unexpected end", HTTPEOF: "unexpected end", IO: "the connection failed", CLOSEDCHANNEL: "the connection was closed" };
+const FAILURES = { EOF: "unexpected end of stream", HTTPEOF: "unexpected end of stream", IO: "connection failed", CLOSEDCHANNEL: "connection closed" };
 
 function roughly(seconds) {
   if (seconds < 120) {
@@ -97,7 +97,7 @@ export function progress(snapshot) {
   } else {
     parts.push(`${bytes(snapshot.bytesPerSecond)}/s`);
     if (remainingSeconds !== undefined) {
-      parts.push(`ends in ${roughly(Math.ceil(remainingSeconds))}`);
+      parts.push(`${roughly(Math.ceil(remainingSeconds))} remaining`);
     }
   }
   return parts.join(", ");
@@ -105,42 +105,42 @@ export function progress(snapshot) {
 
 /** Sidecar events identify the peer; relay events identify both ends. */
 function way(e, name) {
-  return e.peer ? `The way to ${name(e.peer)}` : `The way from ${name(e.from)} to ${name(e.to)}`;
+  return e.peer ? `The link to ${name(e.peer)}` : `The link from ${name(e.from)} to ${name(e.to)}`;
 }
 
 function delay(e) {
-  const lost = e.lostStreams > 0 ? `, and ${count(e.lostStreams)} streams were lost` : "";
+  const lost = e.lostStreams > 0 ? `, ${count(e.lostStreams)} streams lost` : "";
   return `messages take ${duration(e.delayNanos)}, usually ${duration(e.baselineNanos)}${lost}`;
 }
 
 const SENTENCES = {
-  missed: (e) => ["", `${count(e.events)} earlier events are no longer kept`],
+  missed: (e) => ["", `${count(e.events)} earlier events were discarded`],
   "peer-slow": (e, name) => ["warn", `${way(e, name)} is slow: ${delay(e)}`],
-  "peer-recovered": (e, name) => ["good", `${way(e, name)} is no longer slow: ${delay(e)}`],
+  "peer-recovered": (e, name) => ["good", `${way(e, name)} recovered: ${delay(e)}`],
   "message-dropped": (e, name) => [
     "warn",
     `${count(e.messages)} × ${e.type} from ${name(e.from)} to ${name(e.to)} dropped: ${e.reason}`,
   ],
   "snapshot-status": (e, name) =>
     e.status === "finish"
-      ? ["good", `${name(e.peer)} has taken a snapshot`]
-      : ["bad", `${name(e.peer)} has not taken a snapshot`],
+      ? ["good", `Snapshot to ${name(e.peer)} succeeded`]
+      : ["bad", `Snapshot to ${name(e.peer)} failed`],
   "snapshot-progress": (e, name) => {
     const what = `Snapshot to ${name(e.peer)}: ${bytes(e.bytes)}`;
     return e.state === "failed" ? ["bad", `${what}, failed: ${e.error}`] : ["", `${what}, ${e.state}`];
   },
   draining: (e) => ["warn", `Shutting down within ${e.graceSeconds} s`],
-  "member-removed": (e, name) => ["bad", `${name(e.member)} has been removed: ${e.reason}`],
+  "member-removed": (e, name) => ["bad", `${name(e.member)} was removed: ${e.reason}`],
   "member-added": (e) => ["", `${e.name} was added`],
-  "member-updated": (e) => ["", `${e.name} was changed`],
+  "member-updated": (e) => ["", `${e.name} was updated`],
   "snapshot-ended": (e, name) => [
     e.succeeded ? "good" : "bad",
-    `A snapshot from ${name(e.from)} to ${name(e.to)} ${e.succeeded ? "has arrived" : "has failed"} after ${bytes(e.bytes)}`,
+    `Snapshot from ${name(e.from)} to ${name(e.to)} ${e.succeeded ? "completed" : "failed"} after ${bytes(e.bytes)}`,
   ],
-  "lane-detached": (e, name) => ["warn", `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} was lost${e.reason ? `: ${e.reason}` : ""}`],
-  "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} refused a ${e.request}${e.from ? ` of ${name(e.from)}` : ""} with ${e.status}${e.total > 1 ? `, ${count(e.total)} times` : ""}: ${e.reason}`],
-  "safety-violation": (e) => ["bad", `Raft's ${e.property} violated: ${e.description}`],
-  "duplicate-member": (e, name) => ["bad", `Two processes are ${name(e.from)}: ${e.reason}`],
+  "lane-detached": (e, name) => ["warn", `The ${e.lane} stream from ${name(e.from)} to ${name(e.to)} disconnected${e.reason ? `: ${e.reason}` : ""}`],
+  "request-refused": (e, name) => ["warn", `The frontend of ${name(e.frontend)} rejected a ${e.request}${e.from ? ` from ${name(e.from)}` : ""} with status ${e.status}${e.total > 1 ? `, ${count(e.total)} times` : ""}: ${e.reason}`],
+  "safety-violation": (e) => ["bad", `Safety violation (${e.property}): ${e.description}`],
+  "duplicate-member": (e, name) => ["bad", `Two processes claim to be ${name(e.from)}: ${e.reason}`],
 };
 
 /** Returns the display state and description of an event. */

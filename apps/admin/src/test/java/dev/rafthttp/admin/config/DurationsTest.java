@@ -28,13 +28,13 @@ class DurationsTest {
         "1h2m3s4ms5us6ns, PT1H2M3.004005006S",
         "0.3333333333333333333h, PT19M59.999999999S"
     })
-    void shouldParseWhatEtcdAccepts(String text, Duration expected) {
+    void shouldParseGoDurationSyntax(String text, Duration expected) {
         assertThat(Durations.parse(text)).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "3", "s", ".", ".s", "1d", "1m30", "1 s", "1e3s", "-1s", "1..5s", "3000000h"})
-    void shouldRejectAnythingElse(String text) {
+    void shouldRejectInvalidDuration(String text) {
         assertThatThrownBy(() -> Durations.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageMatching("expected a duration .*|duration exceeds .*");

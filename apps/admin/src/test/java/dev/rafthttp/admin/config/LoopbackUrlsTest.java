@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class LoopbackUrlsTest {
     /** Without the reservation, a test in another process could bind the port before the member does. */
     @Test
-    void shouldLeaveAPortToTheServerForWhichItWasFound() throws IOException {
+    void shouldReserveAllocatedPortForServer() throws IOException {
         int port = LoopbackUrls.free(1).get(0).getPort();
 
         assertThat(LoopbackUrls.claim(port)).isFalse();

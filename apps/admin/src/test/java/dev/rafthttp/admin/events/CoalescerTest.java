@@ -25,7 +25,7 @@ class CoalescerTest {
     }
 
     @Test
-    void shouldEmitTheFirstAtOnceAndTheNextTogetherWhenTimeHasPassed() {
+    void shouldEmitFirstOccurrenceImmediatelyAndCoalesceLaterOnes() {
         add("a", 1);
         add("a", 2);
         add("a", 3);
@@ -39,7 +39,7 @@ class CoalescerTest {
     }
 
     @Test
-    void shouldEmitTheNextAtOnceAgainWhenItWasQuiet() {
+    void shouldEmitImmediatelyAfterIdleInterval() {
         add("a", 1);
         timers.remove().run();
         assertThat(timers).isEmpty();
@@ -52,8 +52,8 @@ class CoalescerTest {
     }
 
     @Test
-    void shouldEmitTheNextAtOnceWhenTheFirstCouldNotBeEmitted() {
-        OutOfMemoryError failure = new OutOfMemoryError("of this test");
+    void shouldEmitImmediatelyAfterSchedulingFailure() {
+        OutOfMemoryError failure = new OutOfMemoryError("simulated");
         Coalescer.Later broken = (task, millis) -> {
             throw failure;
         };

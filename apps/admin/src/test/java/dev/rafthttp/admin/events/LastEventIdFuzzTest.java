@@ -22,7 +22,7 @@ public class LastEventIdFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldTellWhatIsNewOrRefuseWhateverTheReaderSawLast(byte[] input) {
+    void shouldResumeOrRejectForAnyLastEventId(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -31,8 +31,8 @@ public class LastEventIdFuzzTest {
         String page;
         try {
             page = new String(LOG.pages(id).next(), StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException refused) {
-            assertThat(refused).hasMessageContaining("expected an event ID");
+        } catch (IllegalArgumentException rejected) {
+            assertThat(rejected).hasMessageContaining("expected an event ID");
             return;
         }
         assertThat(page)

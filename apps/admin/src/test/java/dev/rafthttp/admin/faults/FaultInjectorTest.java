@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class FaultInjectorTest {
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final FaultInjector faults = new FaultInjector();
     private final RecordingPath path = new RecordingPath();
@@ -72,14 +72,14 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldSendEverythingWhenThereIsNoRule() {
+    void shouldForwardAllMessagesWhenNoRulesExist() {
         pass(1, 3);
 
         assertThat(path.events).containsExactly("1:1", "1:2", "1:3");
     }
 
     @Test
-    void shouldLoseOnlyWhatARuleIsFor() {
+    void shouldDropOnlyMatchingMessages() {
         set("{\"action\":\"drop\",\"types\":[\"MsgHeartbeat\"],\"from\":\"1\",\"to\":\"2\",\"limit\":2}");
         pass(1, 3);
         Message other = TestMessages.fromPeer(TestMessages.heartbeat(4));
@@ -95,7 +95,7 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldCloseTheStreamWhenItIsCut() {
+    void shouldCloseStreamWhenCutRuleFires() {
         set("{\"action\":\"cut\",\"limit\":1}");
         pass(1, 2);
 
@@ -111,7 +111,7 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldSwapNeighboursWhenReordered() {
+    void shouldSwapAdjacentMessagesWhenReordering() {
         set("{\"action\":\"reorder\",\"delay\":\"60m\"}");
         pass(1, 4);
 
@@ -119,24 +119,24 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldSendAReorderedMessageWhenNoOtherComes() {
+    void shouldReleaseReorderedMessageAfterTimeout() {
         set("{\"action\":\"reorder\",\"delay\":\"1ms\"}");
         pass(1, 1);
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(path.events).containsExactly("1:1"));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(path.events).containsExactly("1:1"));
     }
 
     @Test
-    void shouldBeOvertakenWhenDelayed() {
+    void shouldLetLaterMessagesOvertakeDelayedMessage() {
         set("{\"action\":\"delay\",\"delay\":\"50ms\",\"limit\":1}");
         pass(1, 3);
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(path.events).contains("1:1"));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(path.events).contains("1:1"));
         assertThat(path.events).containsSubsequence("1:2", "1:3");
     }
 
     @Test
-    void shouldDropWhatIsOverTheBoundWhenTooManyAreDelayed() {
+    void shouldDropMessagesWhenDelayQueueIsFull() {
         set("{\"action\":\"delay\",\"delay\":\"60m\"}");
         pass(1, DelayedMessages.MAX_MESSAGES + 2);
 
@@ -148,25 +148,25 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldHoldTheStreamBackUntilItsTurnWhenThrottled() {
+    void shouldApplyBackpressureWhenThrottled() {
         int bytes = TestMessages.heartbeat(1).getSerializedSize();
         set("{\"action\":\"throttle\",\"bytesPerSecond\":" + bytes * 20 + "}");
         CompletionStage<Void> first = faults.pass(RoutedMessage.of(TestMessages.heartbeat(1)), path);
         CompletionStage<Void> second = faults.pass(RoutedMessage.of(TestMessages.heartbeat(2)), path);
 
         assertThat(first == RaftCallback.ACCEPTED).isFalse();
-        await().atMost(LIMIT).until(second.toCompletableFuture()::isDone);
+        await().atMost(TIMEOUT).until(second.toCompletableFuture()::isDone);
         assertThat(first.toCompletableFuture()).isDone();
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(path.events).containsExactly("1:1", "1:2"));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(path.events).containsExactly("1:1", "1:2"));
     }
 
-    private List<String> lost(long seed, boolean othersCome) {
+    private List<String> lost(long seed, boolean withReverseTraffic) {
         set(seed, "{\"action\":\"drop\",\"probability\":0.3,\"from\":\"1\"},{\"action\":\"drop\",\"from\":\"2\"}");
         RecordingPath recorded = new RecordingPath();
         for (int commit = 1; commit <= 1_000; commit++) {
             assertThat(faults.pass(RoutedMessage.of(TestMessages.heartbeat(commit)), recorded))
                     .isNotNull();
-            if (othersCome) {
+            if (withReverseTraffic) {
                 Message other = TestMessages.fromPeer(TestMessages.heartbeat(0));
                 assertThat(faults.pass(RoutedMessage.of(other), new RecordingPath()))
                         .isNotNull();
@@ -178,7 +178,7 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldHitTheSameMessagesWhenTheSeedIsTheSame() {
+    void shouldDropSameMessagesForSameSeed() {
         long seed = Seed.or(4711);
         List<String> once = lost(seed, false);
 
@@ -188,7 +188,7 @@ class FaultInjectorTest {
     }
 
     @Test
-    void shouldChargeDelayedMessagesByTheirDecodedSize() {
+    void shouldLimitDelayQueueByDecodedSize() {
         set("{\"action\":\"delay\",\"delay\":\"60m\"}");
         // 200 kB encoded, but more than 6 MB decoded.
         Message emptyEntries = TestMessages.app(1).toBuilder()

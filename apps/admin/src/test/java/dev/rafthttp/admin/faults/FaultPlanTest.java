@@ -19,7 +19,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void shouldReadEveryField() {
+    void shouldParseAllFields() {
         FaultPlan plan = parse("""
                 {"seed": 7, "rules": [
                     {"from": "anna", "to": "b", "types": ["MsgApp", "MsgHeartbeat"], "lane": "message", "probability": 0.5,
@@ -57,7 +57,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void shouldNameEveryErrorWhenThereAreSeveral() {
+    void shouldReportAllValidationErrors() {
         assertThatThrownBy(() -> parse("""
                         {"sed": 1, "seed": "x", "rules": [
                             {"action": "lose", "from": "bert", "types": ["MsgNothing"], "probability": 2, "limit": 0},
@@ -82,7 +82,7 @@ class FaultPlanTest {
     }
 
     @Test
-    void shouldSayWhatIsExpectedWhenThereIsNoList() {
+    void shouldRejectPlanWithoutRules() {
         assertThatThrownBy(() -> parse("{}")).hasMessageContaining("expected a list of at most 100 rules");
     }
 }

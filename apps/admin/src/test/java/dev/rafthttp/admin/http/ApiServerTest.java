@@ -23,14 +23,14 @@ class ApiServerTest {
     private static final int BODY_BYTES = 16 << 20;
 
     private final URI url = FreeUrls.next();
-    private final CountDownLatch asked = new CountDownLatch(1);
+    private final CountDownLatch requestReceived = new CountDownLatch(1);
 
     /** Rejects every request without reading its body. */
-    private final class Refusing extends Handler.Abstract {
+    private final class RejectingHandler extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
             Rejections.reject(request, response, callback, HttpStatus.SERVICE_UNAVAILABLE_503, "closing");
-            asked.countDown();
+            requestReceived.countDown();
             return true;
         }
     }
@@ -44,13 +44,13 @@ class ApiServerTest {
         client.getOutputStream()
                 .write(ascii(
                         "POST /v1/messages HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + BODY_BYTES + "\r\n\r\n"));
-        assertThat(asked.await(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(requestReceived.await(20, TimeUnit.SECONDS)).isTrue();
         return client;
     }
 
     @Test
-    void shouldBeHeardByAClientThatStillWritesWhenItCloses() throws Exception {
-        ApiServer server = new ApiServer(url, new Refusing(), Duration.ofSeconds(60));
+    void shouldDeliverResponseWhenClosedDuringUpload() throws Exception {
+        ApiServer server = new ApiServer(url, new RejectingHandler(), Duration.ofSeconds(60));
         server.start();
         try (Socket client = post()) {
             CompletableFuture<Void> closed = CompletableFuture.runAsync(server::close);
@@ -69,7 +69,7 @@ class ApiServerTest {
     }
 
     @Test
-    void shouldNameTheCauseWhenAPeerDialsTheApi() throws Exception {
+    void shouldExplainErrorWhenPeerDialsApiPort() throws Exception {
         try (ApiServer server = new ApiServer(url, new Handler.Sequence(), Duration.ofMillis(100))) {
             server.start();
             try (Socket peer = new Socket(url.getHost(), url.getPort())) {
@@ -83,8 +83,8 @@ class ApiServerTest {
     }
 
     @Test
-    void shouldCloseWhenAClientStopsWithinItsBody() throws Exception {
-        ApiServer server = new ApiServer(url, new Refusing(), Duration.ofMillis(100));
+    void shouldCloseWhenClientStallsMidBody() throws Exception {
+        ApiServer server = new ApiServer(url, new RejectingHandler(), Duration.ofMillis(100));
         server.start();
         try (Socket client = post()) {
             CompletableFuture.runAsync(server::close).get(60, TimeUnit.SECONDS);

@@ -41,16 +41,16 @@ class ApiTlsTest {
     private final URI url = URI.create("https://" + FreeUrls.next().getAuthority());
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private PeerTls files;
     private ApiServer server;
 
     @BeforeEach
     void start() throws IOException {
-        PeerTls issued = ca.mutual(folder, "node", "127.0.0.1");
+        PeerTls issued = ca.mutual(directory, "node", "127.0.0.1");
         files = PeerTls.of(issued.certFile(), issued.keyFile()).withMinVersion(TlsVersion.TLS_1_3);
-        Path token = Files.writeString(folder.resolve("token"), SECRET.orElseThrow());
+        Path token = Files.writeString(directory.resolve("token"), SECRET.orElseThrow());
         server = new ApiServer(
                 url, Optional.of(TokenFile.read(token)), Optional.of(files), new Handler.Abstract.NonBlocking() {
                     @Override
@@ -68,78 +68,79 @@ class ApiTlsTest {
     }
 
     private TrustedCa trusted(TestCa issuer) throws IOException {
-        return TrustedCa.read(Files.writeString(folder.resolve("trusted.pem"), issuer.pem()));
+        return TrustedCa.read(Files.writeString(directory.resolve("trusted.pem"), issuer.pem()));
     }
 
-    private String ask(Optional<String> token, TestCa issuer, Map<String, String> headers) throws Exception {
+    private String getStatus(Optional<String> token, TestCa issuer, Map<String, String> headers) throws Exception {
         try (SidecarHttp http = new SidecarHttp(url, token.map(secret -> () -> secret), Optional.of(trusted(issuer)))) {
             http.start();
-            return ask(http, headers);
+            return getStatus(http, headers);
         }
     }
 
-    private static String ask(SidecarHttp http, Map<String, String> headers) throws Exception {
+    private static String getStatus(SidecarHttp http, Map<String, String> headers) throws Exception {
         try (InputStream responseBody = http.get("/v1/status", headers)) {
             return new String(responseBody.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
     @Test
-    void shouldRespondWhenTheClientTrustsTheCaAndHasTheToken() throws Exception {
-        assertThat(ask(SECRET, ca, Map.of())).isEqualTo("hello");
-        assertThatThrownBy(() -> ask(Optional.empty(), ca, Map.of())).hasMessageContaining("it responded with 401");
+    void shouldRespondWhenClientTrustsCaAndSendsToken() throws Exception {
+        assertThat(getStatus(SECRET, ca, Map.of())).isEqualTo("hello");
+        assertThatThrownBy(() -> getStatus(Optional.empty(), ca, Map.of()))
+                .hasMessageContaining("it responded with 401");
     }
 
     @Test
-    void shouldBeToldNothingWhenItsCertificateIsOfAnotherCa() {
-        assertThatThrownBy(() -> ask(SECRET, new TestCa("other"), Map.of()))
+    void shouldFailHandshakeWhenServerCaIsUntrusted() {
+        assertThatThrownBy(() -> getStatus(SECRET, new TestCa("other"), Map.of()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("comes from the CA \"CN=ca\", which is not trusted");
     }
 
     @Test
-    void shouldRefuseAPageWhenItIsOfAnotherScheme() throws Exception {
-        assertThat(ask(SECRET, ca, Map.of("Origin", "https://" + url.getAuthority())))
+    void shouldRejectOriginWithDifferentScheme() throws Exception {
+        assertThat(getStatus(SECRET, ca, Map.of("Origin", "https://" + url.getAuthority())))
                 .isEqualTo("hello");
-        assertThatThrownBy(() -> ask(SECRET, ca, Map.of("Origin", "http://" + url.getAuthority())))
+        assertThatThrownBy(() -> getStatus(SECRET, ca, Map.of("Origin", "http://" + url.getAuthority())))
                 .hasMessageContaining("it responded with 403");
     }
 
     @Test
-    void shouldShowTheNewCertificateWhenTheFilesHaveChanged() throws Exception {
-        X509Certificate first = shown();
+    void shouldReloadCertificateWhenFilesChange() throws Exception {
+        X509Certificate first = serverCertificate();
 
-        ca.mutual(folder, "node", "127.0.0.1");
+        ca.mutual(directory, "node", "127.0.0.1");
 
-        await().atMost(Duration.ofSeconds(60)).until(() -> !shown().equals(first));
-        assertThat(ask(SECRET, ca, Map.of())).isEqualTo("hello");
+        await().atMost(Duration.ofSeconds(60)).until(() -> !serverCertificate().equals(first));
+        assertThat(getStatus(SECRET, ca, Map.of())).isEqualTo("hello");
     }
 
     @Test
-    void shouldRespondToARunningClientWhenTokenAndCaAreRenewed() throws Exception {
-        TokenFile token = TokenFile.read(folder.resolve("token"));
+    void shouldServeRunningClientAfterTokenAndCaRotation() throws Exception {
+        TokenFile token = TokenFile.read(directory.resolve("token"));
         TestCa next = new TestCa("next");
         try (SidecarHttp http = new SidecarHttp(url, Optional.of(token), Optional.of(trusted(ca)))) {
             http.start();
             // Force a new connection for each request.
             Map<String, String> close = Map.of("Connection", "close");
-            assertThat(ask(http, close)).isEqualTo("hello");
+            assertThat(getStatus(http, close)).isEqualTo("hello");
 
             Files.writeString(token.path(), "new");
-            next.mutual(folder, "node", "127.0.0.1");
-            Files.writeString(folder.resolve("trusted.pem"), next.pem());
+            next.mutual(directory, "node", "127.0.0.1");
+            Files.writeString(directory.resolve("trusted.pem"), next.pem());
             await().atMost(Duration.ofSeconds(60))
-                    .untilAsserted(() -> assertThatThrownBy(() -> ask(SECRET, next, Map.of()))
+                    .untilAsserted(() -> assertThatThrownBy(() -> getStatus(SECRET, next, Map.of()))
                             .hasMessageContaining("it responded with 401"));
 
             await().atMost(Duration.ofSeconds(60))
                     .ignoreExceptions()
-                    .untilAsserted(() -> assertThat(ask(http, close)).isEqualTo("hello"));
+                    .untilAsserted(() -> assertThat(getStatus(http, close)).isEqualTo("hello"));
         }
     }
 
     @Test
-    void shouldRefuseAClientWhenItsVersionIsTooOld() throws IOException {
+    void shouldRejectClientBelowMinimumTlsVersion() throws IOException {
         try (SSLSocket socket = connect()) {
             socket.setEnabledProtocols(new String[] {"TLSv1.2"});
 
@@ -153,7 +154,7 @@ class ApiTlsTest {
                 .createSocket("127.0.0.1", url.getPort());
     }
 
-    private X509Certificate shown() throws IOException {
+    private X509Certificate serverCertificate() throws IOException {
         try (SSLSocket socket = connect()) {
             return (X509Certificate) socket.getSession().getPeerCertificates()[0];
         }

@@ -21,17 +21,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests token matching and the token file permission check. */
 class ApiTokenTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path file() throws IOException {
-        return Files.writeString(folder.resolve("token"), "s3cret\n");
+        return Files.writeString(directory.resolve("token"), "s3cret\n");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"Bearer s3cret", "bearer s3cret", "Bearer  s3cret "})
-    void shouldTakeTheWholeToken(String authorization) throws Exception {
-        assertThat(new ApiToken(TokenFile.read(file())).matches(authorization))
-                .isTrue();
+    void shouldAcceptValidBearerToken(String authorization) throws Exception {
+        assertThat(new ApiToken(TokenFile.read(file())).matches(authorization)).isTrue();
     }
 
     @ParameterizedTest
@@ -49,20 +48,19 @@ class ApiTokenTest {
                 "Basic s3cret",
                 "s3cret"
             })
-    void shouldRefuseAnythingElse(String authorization) throws Exception {
-        assertThat(new ApiToken(TokenFile.read(file())).matches(authorization))
-                .isFalse();
+    void shouldRejectInvalidAuthorizationHeader(String authorization) throws Exception {
+        assertThat(new ApiToken(TokenFile.read(file())).matches(authorization)).isFalse();
     }
 
     @Test
-    void shouldTakeTheTokenThatTheFileHasNow() throws Exception {
+    void shouldReloadTokenWhenFileChanges() throws Exception {
         ApiToken token = new ApiToken(TokenFile.read(file()));
 
-        Files.writeString(folder.resolve("token"), "new\n");
+        Files.writeString(directory.resolve("token"), "new\n");
         assertThat(token.matches("Bearer new")).isTrue();
         assertThat(token.matches("Bearer s3cret")).isFalse();
 
-        Files.writeString(folder.resolve("token"), "\n");
+        Files.writeString(directory.resolve("token"), "\n");
         assertThat(token.matches("Bearer new"))
                 .as("previous token stays valid while the file is empty")
                 .isTrue();
@@ -82,16 +80,19 @@ class ApiTokenTest {
     @DisabledOnOs(OS.WINDOWS) // no POSIX file permissions
     @ParameterizedTest
     @ValueSource(strings = {"rw-r--r--", "rw-----w-", "rw-rw----", "rwxrwxrwx"})
-    void shouldWarnWhenOthersMayUseItsFile(String mode) throws Exception {
+    void shouldWarnWhenTokenFileIsInsecure(String mode) throws Exception {
         try (LogLines lines = start(mode)) {
-            assertThat(lines.texts()).singleElement().asString().contains("has mode " + mode + ", which lets other local users");
+            assertThat(lines.texts())
+                    .singleElement()
+                    .asString()
+                    .contains("has mode " + mode + ", which lets other local users");
         }
     }
 
     @DisabledOnOs(OS.WINDOWS) // no POSIX file permissions
     @ParameterizedTest
     @ValueSource(strings = {"rw-------", "r--------", "r--r-----", "rw-r-----"})
-    void shouldNotWarnWhenItsFileIsPrivate(String mode) throws Exception {
+    void shouldNotWarnWhenTokenFileIsPrivate(String mode) throws Exception {
         try (LogLines lines = start(mode)) {
             assertThat(lines.texts()).isEmpty();
         }

@@ -31,11 +31,11 @@ class CrowdedApiTest {
 
     private final URI url = FreeUrls.next();
     private final HttpClient http = HttpClient.newHttpClient();
-    private final List<Socket> crowd = new ArrayList<>();
+    private final List<Socket> sockets = new ArrayList<>();
     private ApiServer server;
 
     /** Sends headers for {@code /last} but never completes the response. */
-    private static final class Lasting extends Handler.Abstract {
+    private static final class StreamingHandler extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
             if (Request.getPathInContext(request).equals("/last")) {
@@ -53,7 +53,7 @@ class CrowdedApiTest {
                 url,
                 Optional.empty(),
                 Optional.empty(),
-                new ReaderLimit(READERS, new Lasting(), "/last"),
+                new ReaderLimit(READERS, new StreamingHandler(), "/last"),
                 CONNECTIONS,
                 ServiceThreads.named("api"));
         server.start();
@@ -61,17 +61,17 @@ class CrowdedApiTest {
 
     @AfterEach
     void close() throws IOException {
-        for (Socket each : crowd) {
+        for (Socket each : sockets) {
             each.close();
         }
         server.close();
     }
 
-    private void open(int connections, String beginning) throws IOException {
+    private void open(int connections, String request) throws IOException {
         for (int i = 0; i < connections; i++) {
             Socket socket = new Socket(InetAddress.getLoopbackAddress(), url.getPort());
-            crowd.add(socket);
-            socket.getOutputStream().write(beginning.getBytes(StandardCharsets.US_ASCII));
+            sockets.add(socket);
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         }
     }
 
@@ -80,36 +80,36 @@ class CrowdedApiTest {
     }
 
     @Test
-    void shouldRespondWhenOthersHoldConnectionsWithoutARequest() throws Exception {
+    void shouldRespondWhenStalledConnectionsExceedLimit() throws Exception {
         open(20 * CONNECTIONS, "GET / HT");
 
         assertThat(get("/").statusCode()).isEqualTo(200);
     }
 
     @Test
-    void shouldRefuseReadersBeyondTheirNumberUntilOneLeaves() throws Exception {
+    void shouldRejectReadersAboveLimit() throws Exception {
         open(READERS, "GET /last HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
-        for (Socket reader : crowd) {
+        for (Socket reader : sockets) {
             assertThat(reader.getInputStream().read()).isEqualTo('H');
         }
 
-        HttpResponse<String> refused = get("/last");
+        HttpResponse<String> rejected = get("/last");
 
-        assertThat(refused.statusCode()).isEqualTo(503);
-        assertThat(refused.body()).contains("too many readers of /last (limit 2)");
+        assertThat(rejected.statusCode()).isEqualTo(503);
+        assertThat(rejected.body()).contains("too many readers of /last (limit 2)");
         assertThat(get("/").statusCode()).isEqualTo(200);
     }
 
     @Test
-    void shouldKeepTheConnectionOfAUserWhenOthersAskForWhatNeedsNoToken() throws Exception {
+    void shouldNotEvictAuthenticatedConnectionForHealthChecks() throws Exception {
         String request = "GET /status HTTP/1.1\r\nHost: localhost\r\n";
         open(1, request + "\r\n");
-        Socket user = crowd.get(0);
+        Socket user = sockets.get(0);
         assertThat(user.getInputStream().read()).isEqualTo('H');
 
         for (int i = 1; i <= 2 * CONNECTIONS; i++) {
             open(1, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n");
-            assertThat(crowd.get(i).getInputStream().read()).isEqualTo('H');
+            assertThat(sockets.get(i).getInputStream().read()).isEqualTo('H');
         }
 
         user.getOutputStream().write((request + "Connection: close\r\n\r\n").getBytes(StandardCharsets.US_ASCII));

@@ -33,7 +33,7 @@ class DashboardFilesTest {
     private final HttpClient http = HttpClient.newHttpClient();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final Handler api = new Handler.Abstract() {
         @Override
@@ -44,7 +44,7 @@ class DashboardFilesTest {
         }
     };
 
-    private HttpResponse<String> ask(String method, String path) throws IOException, InterruptedException {
+    private HttpResponse<String> request(String method, String path) throws IOException, InterruptedException {
         return http.send(
                 HttpRequest.newBuilder(url.resolve(path))
                         .method(method, BodyPublishers.noBody())
@@ -60,11 +60,11 @@ class DashboardFilesTest {
     }
 
     @Test
-    void shouldServeEveryFileThatTheDashboardNeeds() throws Exception {
+    void shouldServeAllDashboardAssets() throws Exception {
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api)) {
             server.start();
 
-            HttpResponse<String> dashboard = ask("GET", "/");
+            HttpResponse<String> dashboard = request("GET", "/");
 
             assertThat(dashboard.headers().firstValue("Content-Type")).contains("text/html; charset=utf-8");
             assertThat(dashboard.headers().firstValue("Content-Security-Policy"))
@@ -73,42 +73,43 @@ class DashboardFilesTest {
             assertThat(dashboard.body()).contains("name=\"token\" content=\"none\"");
             assertThat(paths(OWN_FILE, dashboard.body()))
                     .hasSizeGreaterThan(4)
-                    .allSatisfy(path ->
-                            assertThat(ask("GET", path).statusCode()).as(path).isEqualTo(200));
-            assertThat(paths(IMPORT, ask("GET", "/dashboard/dashboard.js").body()))
+                    .allSatisfy(path -> assertThat(request("GET", path).statusCode())
+                            .as(path)
+                            .isEqualTo(200));
+            assertThat(paths(IMPORT, request("GET", "/dashboard/dashboard.js").body()))
                     .hasSizeGreaterThan(4)
                     .allSatisfy(script -> assertThat(
-                                    ask("GET", "/dashboard" + script).statusCode())
+                                    request("GET", "/dashboard" + script).statusCode())
                             .as(script)
                             .isEqualTo(200));
-            assertThat(ask("HEAD", "/").body()).isEmpty();
-            assertThat(ask("POST", "/").statusCode()).isEqualTo(405);
+            assertThat(request("HEAD", "/").body()).isEmpty();
+            assertThat(request("POST", "/").statusCode()).isEqualTo(405);
         }
     }
 
     @Test
-    void shouldLeaveAllOtherPathsToTheApi() throws Exception {
+    void shouldDelegateOtherPathsToApi() throws Exception {
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api)) {
             server.start();
 
             for (String path :
                     List.of("/dashboard/", "/dashboard/Main.class", "/dashboard/..%2f..%2fMain.class", "/index.html")) {
-                assertThat(ask("GET", path).statusCode()).as(path).isIn(299, 400);
+                assertThat(request("GET", path).statusCode()).as(path).isIn(299, 400);
             }
         }
     }
 
     @Test
-    void shouldNeedNoTokenAndTellThatTheApiNeedsOne() throws Exception {
-        TokenFile token = TokenFile.read(Files.writeString(folder.resolve("token"), "s3cret"));
+    void shouldServeDashboardWithoutTokenWhenApiRequiresToken() throws Exception {
+        TokenFile token = TokenFile.read(Files.writeString(directory.resolve("token"), "s3cret"));
         try (ApiServer server = new ApiServer(url, Optional.of(token), Optional.empty(), api)) {
             server.start();
 
-            assertThat(ask("GET", "/").body())
+            assertThat(request("GET", "/").body())
                     .contains("name=\"token\" content=\"needed\"")
                     .doesNotContain("s3cret");
-            assertThat(ask("GET", "/dashboard/dashboard.js").statusCode()).isEqualTo(200);
-            assertThat(ask("GET", "/v1/status").statusCode()).isEqualTo(401);
+            assertThat(request("GET", "/dashboard/dashboard.js").statusCode()).isEqualTo(200);
+            assertThat(request("GET", "/v1/status").statusCode()).isEqualTo(401);
         }
     }
 }

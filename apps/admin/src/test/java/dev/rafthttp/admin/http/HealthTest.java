@@ -54,7 +54,7 @@ class HealthTest {
     }
 
     @Test
-    void shouldFailAndNameTheThreadOnlyWhileItIsStuck() throws Exception {
+    void shouldReportUnhealthyWhileThreadIsStuck() throws Exception {
         assertThat(afterTicks(Health.STUCK_TICKS).statusCode()).isEqualTo(200);
 
         HttpResponse<String> stuck = afterTicks(1);
@@ -66,7 +66,7 @@ class HealthTest {
     }
 
     @Test
-    void shouldForgetAThreadThatHasBeenStopped() throws Exception {
+    void shouldRecoverWhenStuckThreadIsRemoved() throws Exception {
         afterTicks(2 * Health.STUCK_TICKS);
         threads.remove("selector");
 

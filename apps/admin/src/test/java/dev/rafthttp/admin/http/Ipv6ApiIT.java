@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class Ipv6ApiIT {
     /** HTTP/1.0 health checks may omit Host. Jetty then derives the host from the local address. */
     @Test
-    void shouldLetARequestWithoutAHostThroughToTheHandler() throws Exception {
+    void shouldAcceptRequestWithoutHostHeader() throws Exception {
         URI url = URI.create("http://[::1]:" + FreeUrls.next().getPort());
         try (ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), new Handler.Sequence())) {
             server.start();

@@ -24,7 +24,7 @@ import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.Test;
 
 class PagedResponseTest {
-    private static final int PATIENCE_SECONDS = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     private final URI url = FreeUrls.next();
     private final BlockingQueue<Runnable> turns = new LinkedBlockingQueue<>();
@@ -59,19 +59,20 @@ class PagedResponseTest {
 
     /** Otherwise, a reader with continuous traffic would monopolize the page executor. */
     @Test
-    void shouldMakeOnePageForEachSignal() throws Exception {
+    void shouldFetchOnePagePerSignal() throws Exception {
         ApiServer server = new ApiServer(url, new Paging(), Duration.ofMillis(100));
         server.start();
         try (Socket client = new Socket(url.getHost(), url.getPort())) {
-            client.setSoTimeout((int) TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
+            client.setSoTimeout((int) TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
             client.getOutputStream()
                     .write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.US_ASCII));
             awaitPage(lines);
 
-            opened.get(PATIENCE_SECONDS, TimeUnit.SECONDS).signal();
-            Runnable turn = Objects.requireNonNull(turns.poll(PATIENCE_SECONDS, TimeUnit.SECONDS), "no turn");
+            opened.get(TIMEOUT_SECONDS, TimeUnit.SECONDS).signal();
+            Runnable turn =
+                    Objects.requireNonNull(turns.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS), "no page was scheduled");
             isTurn.set(true);
             turn.run();
             awaitPage(lines);

@@ -21,10 +21,10 @@ class RequestBodyTest {
         return null;
     });
     private final Queue<Runnable> demands = new ArrayDeque<>();
-    private final Counted counted = new Counted();
+    private final CountingSink sink = new CountingSink();
 
-    private static final class Counted implements RequestBody.Sink {
-        private int pieces;
+    private static final class CountingSink implements RequestBody.Sink {
+        private int chunks;
         private int due;
 
         @Override
@@ -33,14 +33,14 @@ class RequestBodyTest {
         }
 
         @Override
-        public boolean bytes(ByteBuffer some) {
-            pieces++;
+        public boolean bytes(ByteBuffer buffer) {
+            chunks++;
             return true;
         }
 
         @Override
         public void end() {
-            throw new AssertionError("there is more to come");
+            throw new AssertionError("unexpected end of body");
         }
 
         @Override
@@ -64,30 +64,30 @@ class RequestBodyTest {
     }
 
     @Test
-    void shouldLeaveTheSelectorAfterItsTurnWhenThePiecesHaveOneByteEach() {
-        new RequestBody(Stubs.of(Request.class, this::respond), counted).run();
+    void shouldHandOffToPoolAfterManyOneByteChunks() {
+        new RequestBody(Stubs.of(Request.class, this::respond), sink).run();
         for (int i = 0; i < 1_000; i++) {
             arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
         }
 
         demands.remove().run();
-        assertThat(counted.pieces).isBetween(100, 999);
+        assertThat(sink.chunks).isBetween(100, 999);
         pool.runNext();
 
-        assertThat(counted.pieces).isEqualTo(1_000);
+        assertThat(sink.chunks).isEqualTo(1_000);
     }
 
     @Test
-    void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage() {
-        new RequestBody(Stubs.of(Request.class, this::respond), counted).run();
-        counted.due = 1 << 20;
+    void shouldHandOffToPoolWhenChunkCompletesLargeMessage() {
+        new RequestBody(Stubs.of(Request.class, this::respond), sink).run();
+        sink.due = 1 << 20;
         arrived.add(Content.Chunk.from(ByteBuffer.allocate(1), false));
 
         demands.remove().run();
 
-        assertThat(counted.pieces).isZero();
+        assertThat(sink.chunks).isZero();
         pool.runNext();
-        assertThat(counted.pieces).isOne();
+        assertThat(sink.chunks).isOne();
         assertThat(demands).hasSize(1);
     }
 }

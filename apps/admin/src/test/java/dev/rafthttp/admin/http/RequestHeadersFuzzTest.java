@@ -25,7 +25,7 @@ public class RequestHeadersFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldChooseWhatIsOfferedOrRefuseWhateverIsAskedFor(byte[] input) {
+    void shouldSelectSupportedTypeOrRejectForAnyHeaders(byte[] input) {
         fuzzerTestOneInput(input);
     }
 
@@ -46,8 +46,8 @@ public class RequestHeadersFuzzTest {
         }
         try {
             assertThat(BodyType.check(request, FRAMES, JSON)).isIn(FRAMES, JSON);
-        } catch (RejectedRequestException refused) {
-            assertThat(refused.status()).isEqualTo(415);
+        } catch (RejectedRequestException rejected) {
+            assertThat(rejected.status()).isEqualTo(415);
         }
     }
 }

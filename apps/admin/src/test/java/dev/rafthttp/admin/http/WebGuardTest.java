@@ -40,7 +40,7 @@ class WebGuardTest {
     private ApiServer server = new ApiServer(url, Optional.empty(), Optional.empty(), api);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @AfterEach
     void close() {
@@ -59,7 +59,7 @@ class WebGuardTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1:80", "127.1.2.3", "localhost:80", "LOCALHOST", "[::1]:80"})
-    void shouldTakeTheNamesOfLoopback(String host) throws Exception {
+    void shouldAcceptLoopbackHost(String host) throws Exception {
         server.start();
 
         assertThat(respond("Host: " + host)).startsWith("HTTP/1.1 204 ");
@@ -75,7 +75,7 @@ class WebGuardTest {
                 "10.0.0.1",
                 "0.0.0.0"
             })
-    void shouldRefuseTheNameOfAnotherHost(String host) throws Exception {
+    void shouldRejectNonLoopbackHost(String host) throws Exception {
         server.start();
 
         assertThat(respond("Host: " + host))
@@ -87,7 +87,7 @@ class WebGuardTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"http://evil.example", "https://127.0.0.1", "http://127.0.0.1:1", "null"})
-    void shouldRefuseTheOriginOfAPage(String origin) throws Exception {
+    void shouldRejectForeignOrigin(String origin) throws Exception {
         server.start();
 
         assertThat(respond("Host: 127.0.0.1", "Origin: " + origin))
@@ -99,7 +99,7 @@ class WebGuardTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cross-site", "same-site", "anything"})
-    void shouldRefuseWhatABrowserFetchesForAnotherSite(String site) throws Exception {
+    void shouldRejectCrossSiteFetch(String site) throws Exception {
         server.start();
 
         assertThat(respond("Host: 127.0.0.1", "Sec-Fetch-Site: " + site))
@@ -110,7 +110,7 @@ class WebGuardTest {
 
     /** HTTP/1.0 health checks may omit Host. Jetty then derives the host from the local address. */
     @Test
-    void shouldTakeARequestWithoutAHost() throws Exception {
+    void shouldAcceptRequestWithoutHostHeader() throws Exception {
         URI own = URI.create("http://127.0.0.1:" + url.getPort());
         server = new ApiServer(own, Optional.empty(), Optional.empty(), api);
         server.start();
@@ -125,7 +125,7 @@ class WebGuardTest {
     }
 
     @Test
-    void shouldTakeWhatAPersonTypesOrTheApiItselfFetches() throws Exception {
+    void shouldAcceptNavigationAndSameOriginRequests() throws Exception {
         server.start();
 
         assertThat(respond("Host: 127.0.0.1:7", "Sec-Fetch-Site: none")).startsWith("HTTP/1.1 204 ");
@@ -134,8 +134,8 @@ class WebGuardTest {
     }
 
     @Test
-    void shouldTakeAnyNameButNoPageWhenThereIsAToken() throws Exception {
-        Path file = Files.writeString(folder.resolve("token"), "secret");
+    void shouldAcceptAnyHostButRejectForeignOriginWhenTokenIsSet() throws Exception {
+        Path file = Files.writeString(directory.resolve("token"), "secret");
         server = new ApiServer(url, Optional.of(TokenFile.read(file)), Optional.empty(), api);
         server.start();
 

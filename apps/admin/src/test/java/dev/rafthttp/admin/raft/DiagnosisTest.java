@@ -29,14 +29,14 @@ class DiagnosisTest extends ObserverFixture {
     }
 
     @Test
-    void shouldFindNothingWhenAllFollowersRespond() {
+    void shouldReportNoProblemsWhenAllFollowersRespond() {
         commit(0, A, 2, 5, B, C);
 
         assertThat(problems()).isEmpty();
     }
 
     @Test
-    void shouldPutTheMostUrgentFirstWhenTwoMembersAreDown() {
+    void shouldOrderProblemsByUrgency() {
         commit(0, B, 2, 5, A, C);
         setLinks(B, false);
         setLinks(C, false);
@@ -54,7 +54,7 @@ class DiagnosisTest extends ObserverFixture {
     }
 
     @Test
-    void shouldReportTheLagWhenAFollowerIsPaused() {
+    void shouldReportLagWhenFollowerIsPaused() {
         commit(0, A, 2, 5, B, C);
         commit(0, A, 2, 9, B);
         pass(6_000);
@@ -64,7 +64,7 @@ class DiagnosisTest extends ObserverFixture {
     }
 
     @Test
-    void shouldNameMembersWhoseLimitsDifferByMoreThanTheirHeapsUsuallyDo() {
+    void shouldWarnWhenMessageSizeLimitsDifferSignificantly() {
         commit(0, A, 2, 5, B, C);
         PeerStatus.LaneStatus lane = new PeerStatus.LaneStatus(
                 true, false, 0, 0, 0, 0, 0, 0, Map.of(), 0, 0, Optional.empty(), PeerStatus.Encoding.NONE);
@@ -83,7 +83,7 @@ class DiagnosisTest extends ObserverFixture {
     }
 
     @Test
-    void shouldCountGroupsWhenTheyHaveNoLeader() {
+    void shouldCountLeaderlessGroups() {
         send(7, A, B, message(MsgVote, 1));
         send(8, A, B, message(MsgVote, 1));
 
@@ -91,7 +91,7 @@ class DiagnosisTest extends ObserverFixture {
     }
 
     @Test
-    void shouldReportOnlyTheMissingRouteWhenAMemberIsUnreachableBecauseOfIt() {
+    void shouldNotReportUnroutedMemberAsUnreachable() {
         setLinks(C, false);
         diagnosis.unrouted(C, "carl", "it has no target");
 
@@ -102,7 +102,7 @@ class DiagnosisTest extends ObserverFixture {
     /** Mirrors the sidecar tutorial, in which the user sends one heartbeat and checks the status later. */
     @ParameterizedTest
     @ValueSource(longs = {3, 11, 3_600})
-    void shouldKeepTheLeaderAndReportNoQuorumWhileAHeartbeatStaysUnanswered(long seconds) {
+    void shouldKeepLeaderAndReportNoQuorumWhenHeartbeatsAreUnanswered(long seconds) {
         send(A, B, message(MsgHeartbeat, 7));
         send(A, C, message(MsgHeartbeat, 7));
         pass(seconds * 1_000);

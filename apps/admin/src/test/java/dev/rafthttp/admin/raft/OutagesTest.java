@@ -21,7 +21,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldTellOneOutageWhenAMemberStopsAndComesBackTwice() {
+    void shouldMergeOutagesWhenMemberFlaps() {
         setLinks(C, false);
         failDial(B, C);
         assertThat(observer.status().outages())
@@ -42,7 +42,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldNotWaitForStreamsToBreakWhenAMemberSendsNoneAndCannotBeDialled() {
+    void shouldMarkUnreachableWhenDialsFailAndInboundStreamsClose() {
         links.get(List.of(B, C)).streamOpened(StreamType.MESSAGE, Direction.INBOUND);
         failDial(A, C);
         failDial(B, C);
@@ -53,7 +53,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldKeepNoOutageWhenAMemberConnectsForTheFirstTime() {
+    void shouldDiscardOutageAfterFirstConnection() {
         MemberId added = new MemberId(0xd);
         PeerListener link = observer.linksOf(A).forPeer(added);
         link.started(() -> status(added));
@@ -65,7 +65,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldNotBlameTheSurvivorWhenAllOthersStop() {
+    void shouldNotReportSurvivorWhenAllOtherMembersStop() {
         setLinks(B, false);
         setLinks(C, false);
         pass(100);
@@ -77,7 +77,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldTellOfOneLinkOnlyWhenItStaysDown() {
+    void shouldReportSingleLinkFailureAfterSettlingTime() {
         links.get(List.of(A, C)).activeChanged(false);
         assertThat(observer.status().outages()).isEmpty();
         pass(3_000);
@@ -89,7 +89,7 @@ class OutagesTest extends ObserverFixture {
     }
 
     @Test
-    void shouldBlameOnlyTheLocalMemberWhenItsRelayCannotDialIt() {
+    void shouldReportOnlyLocalMemberWhenLocalDialFails() {
         observer = observer(Optional.of(A));
         setLinks(A, false);
         assertThat(observer.status().unreachable()).containsExactly(B, C);

@@ -17,7 +17,7 @@ class RaftMetricsTest extends ObserverFixture {
     }
 
     @Test
-    void shouldExportWhatTheDocumentListsWhenMessagesShowIt() throws IOException {
+    void shouldExportInferredRaftMetrics() throws IOException {
         assertThat(metrics()).doesNotContain("rafthttp_raft_term", "rafthttp_raft_tolerated_failures");
 
         commit(0, B, 1, 4, A, C);

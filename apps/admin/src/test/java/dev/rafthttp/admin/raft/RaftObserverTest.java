@@ -44,7 +44,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldClaimNothingWhenNoMessageShowsAnything() {
+    void shouldReportUnknownStateWithoutInformativeMessages() {
         send(B, A, message(MsgProp, 0));
         send(A, B, message(MsgHeartbeat, -1));
 
@@ -54,7 +54,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldTellLeaderTermCommitAndRateWhenEntriesAreCommitted() {
+    void shouldReportLeaderTermAndCommitRate() {
         for (int index = 1_000; index <= 1_100; index++) {
             pass(100);
             commit(0, A, 7, index, B, C);
@@ -71,7 +71,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldLearnTheMatchIndexFromHeartbeatsOnlyWhenTheyAreConfirmed() {
+    void shouldInferMatchIndexOnlyFromAcknowledgedHeartbeats() {
         send(A, B, message(MsgHeartbeat, 2).setCommit(40));
         send(A, C, message(MsgHeartbeat, 2).setCommit(40));
         send(B, A, message(MsgHeartbeatResp, 2));
@@ -83,7 +83,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldShowLagThatGrowsAndClearsWhenAFollowerPauses() {
+    void shouldReportLagUntilFollowerCatchesUp() {
         commit(0, A, 2, 10, B, C);
         for (int index = 11; index <= 611; index++) {
             pass(100);
@@ -98,7 +98,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldKeepLagWithinAQuarterWhenAFollowerStaysBehind() {
+    void shouldEstimateSteadyLagWithin25Percent() {
         for (int index = 1; index <= 2_000; index++) {
             pass(100);
             commit(0, A, 2, index, B);
@@ -111,7 +111,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldLeaveLearnersOutOfTheQuorumWhenTheyAreKnown() {
+    void shouldExcludeKnownLearnersFromQuorum() {
         observer.voters(Set.of(A, B));
         commit(0, A, 2, 1, B, C);
 
@@ -119,7 +119,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldCountAVoterAsNotConnectedWhenItHasNoLink() {
+    void shouldCountVoterWithoutLinkAsDisconnected() {
         observer.voters(Set.of(A, B, C, MemberId.parse("dd")));
         commit(0, A, 2, 1, B, C);
 
@@ -127,7 +127,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldClaimNothingWhenAllMembersButOneAreRemoved() {
+    void shouldReportUnknownStateWhenOneMemberRemains() {
         commit(0, A, 2, 1, B, C);
 
         links.values().forEach(PeerListener::closed);
@@ -139,7 +139,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldRecordInitiatorAndWinnerWhenTheLeaderDies() {
+    void shouldRecordInitiatorAndWinnerWhenLeaderFails() {
         commit(0, A, 2, 5, B, C);
         setLinks(A, false);
         pass(1_200);
@@ -165,7 +165,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldKeepOneEntryWhenTermsRiseWithoutAQuorum() {
+    void shouldMergeFailedCampaignsIntoOneElection() {
         commit(0, A, 6, 5, B, C);
         setLinks(B, false);
         setLinks(C, false);
@@ -185,7 +185,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldKeepTheLeaderWhenItSurvivesACampaign() {
+    void shouldKeepLeaderWhenCampaignFails() {
         commit(0, A, 2, 5, B, C);
         send(C, B, message(MsgPreVote, 3));
         assertThat(observer.status().leader()).contains(A);
@@ -198,7 +198,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldTellATransferAndIgnoreTheOldLeaderWhenItsMessagesAreLate() {
+    void shouldDetectLeadershipTransferAndIgnoreStaleMessages() {
         commit(0, A, 2, 5, B, C);
         send(B, A, message(MsgVote, 3).setContext(ByteString.copyFromUtf8("CampaignTransfer")));
         send(A, B, message(MsgVoteResp, 3));
@@ -211,7 +211,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldShowOnlyFollowersOfTheNewLeaderWhenItsMessagesToOthersDoNotPass() {
+    void shouldListOnlyObservedFollowersOfNewLeader() {
         commit(0, A, 2, 5, B, C);
         send(B, A, message(MsgHeartbeat, 3).setCommit(9));
 
@@ -219,7 +219,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldNameNoInitiatorWhenNoVotePassed() {
+    void shouldOmitInitiatorWhenNoVoteWasObserved() {
         commit(0, A, 2, 5);
         commit(0, B, 3, 6);
 
@@ -228,7 +228,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldNotCallAGroupLeaderlessWhenItIsOnlySilent() {
+    void shouldReportSilentGroupAsQuiet() {
         commit(0, A, 2, 5, B, C);
         pass(11_000);
 
@@ -238,7 +238,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldBeginAnewWhenAnOlderTermOutlivesANewerOne() {
+    void shouldResetWhenOlderTermOutlivesNewerTerm() {
         commit(0, C, Long.MAX_VALUE, Long.MAX_VALUE);
         pass(11_000);
         commit(0, A, 2, 5, B);
@@ -249,7 +249,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldSummarizeGroupsAndForgetThoseThatAreOver() {
+    void shouldSummarizeGroupsAndEvictIdleOnes() {
         for (long group = 1; group <= 90; group++) {
             commit(group, group <= 60 ? A : B, 2, 5, C);
         }
@@ -273,7 +273,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldStayBoundedWhenThereAreTooManyGroupsAndElections() {
+    void shouldLimitTrackedGroupsAndElections() {
         for (long group = 1; group <= GroupTable.MAX_GROUPS + 5; group++) {
             send(group << 32, A, B, message(MsgVote, 1));
         }
@@ -286,7 +286,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldTellNothingNegativeWhenMessagesAreRandom() {
+    void shouldNotReportNegativeValuesForRandomMessages() {
         Random random = new Random(42);
         long[] numbers = {0, 1, 2, 3, 4, 1_000, Long.MAX_VALUE, -1};
         for (int i = 0; i < 20_000; i++) {
@@ -308,7 +308,7 @@ class RaftObserverTest extends ObserverFixture {
     }
 
     @Test
-    void shouldAllocateNothingWhenHeartbeatsOfManyGroupsPass() {
+    void shouldNotAllocateWhenObservingHeartbeats() {
         Message heartbeat = message(MsgHeartbeat, 2).setCommit(5).build();
         Message response = message(MsgHeartbeatResp, 2).build();
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();

@@ -22,7 +22,7 @@ class DirectoryLockTest {
     private static final int ROUNDS = 200;
 
     @TempDir
-    private Path folder;
+    private Path tempDir;
 
     /** Locks the directory given as its argument, prints the lock, and holds it until stdin is closed. */
     static final class Holder {
@@ -39,8 +39,8 @@ class DirectoryLockTest {
     }
 
     @Test
-    void shouldNameTheFolderAndTheHolderWhenThisProcessHasIt() throws IOException {
-        Path nested = folder.resolve("a/b");
+    void shouldReportHolderWhenLockedByThisProcess() throws IOException {
+        Path nested = tempDir.resolve("a/b");
         try (DirectoryLock held = DirectoryLock.acquire(nested, "the sidecar of member a")) {
             // Try twice: a failed attempt must not release the lock.
             for (int attempt = 0; attempt < 2; attempt++) {
@@ -53,14 +53,14 @@ class DirectoryLockTest {
     }
 
     private ChildProcess holder() {
-        return Jvm.main(List.of(), Holder.class, List.of(folder.toString())).startPiped();
+        return Jvm.main(List.of(), Holder.class, List.of(tempDir.toString())).startPiped();
     }
 
     @Test
-    void shouldLeaveTheFolderToOtherProcessesWhenClosed() throws IOException {
-        DirectoryLock closed = DirectoryLock.acquire(folder, "the first");
+    void shouldAllowOtherProcessToLockAfterClose() throws IOException {
+        DirectoryLock closed = DirectoryLock.acquire(tempDir, "the first");
         closed.close();
-        assertThat(closed).hasToString(folder.toRealPath() + " (released)");
+        assertThat(closed).hasToString(tempDir.toRealPath() + " (released)");
 
         try (ChildProcess holder = holder();
                 BufferedReader out = holder.process().inputReader()) {
@@ -69,24 +69,24 @@ class DirectoryLockTest {
     }
 
     @Test
-    void shouldNotEndTheNextHoldersLockWhenClosedTwice() throws IOException {
-        DirectoryLock first = DirectoryLock.acquire(folder, "the first");
+    void shouldNotReleaseNextLockWhenClosedTwice() throws IOException {
+        DirectoryLock first = DirectoryLock.acquire(tempDir, "the first");
         first.close();
-        try (DirectoryLock next = DirectoryLock.acquire(folder, "the next")) {
+        try (DirectoryLock next = DirectoryLock.acquire(tempDir, "the next")) {
             first.close();
 
             assertThatExceptionOfType(DirectoryInUseException.class)
-                    .isThrownBy(() -> DirectoryLock.acquire(folder, "the third"))
+                    .isThrownBy(() -> DirectoryLock.acquire(tempDir, "the third"))
                     .withMessage(next.directory() + " is in use by the next, " + SELF);
         }
     }
 
     /** A thread that locks the directory right after its release must find the OS lock free as well. */
     @Test
-    void shouldBeInUseOrFreeWhenItIsTakenWhileItIsClosed() throws Exception {
+    void shouldAcquireLockWhenRacingWithClose() throws Exception {
         ExecutorService closing = Executors.newSingleThreadExecutor();
         try {
-            DirectoryLock held = DirectoryLock.acquire(folder, "the first");
+            DirectoryLock held = DirectoryLock.acquire(tempDir, "the first");
             for (int round = 0; round < ROUNDS; round++) {
                 Future<?> closed = closing.submit(closer(held));
                 held = acquireWhenFree();
@@ -108,7 +108,7 @@ class DirectoryLockTest {
     private DirectoryLock acquireWhenFree() throws IOException {
         while (true) {
             try {
-                return DirectoryLock.acquire(folder, "the next");
+                return DirectoryLock.acquire(tempDir, "the next");
             } catch (DirectoryInUseException notYet) {
                 Thread.onSpinWait();
             }
@@ -116,32 +116,32 @@ class DirectoryLockTest {
     }
 
     @Test
-    void shouldNameTheFolderAndTheHolderWhenAnotherProcessHasIt() throws IOException {
+    void shouldReportHolderWhenLockedByAnotherProcess() throws IOException {
         try (ChildProcess holder = holder();
                 BufferedReader out = holder.process().inputReader()) {
             assertThat(out.readLine()).endsWith(" (locked)");
 
             assertThatExceptionOfType(DirectoryInUseException.class)
-                    .isThrownBy(() -> DirectoryLock.acquire(folder, "the next"))
-                    .withMessage(folder.toRealPath() + " is in use by the holder, process " + holder.pid());
+                    .isThrownBy(() -> DirectoryLock.acquire(tempDir, "the next"))
+                    .withMessage(tempDir.toRealPath() + " is in use by the holder, process " + holder.pid());
         }
         // Killing the holder released the lock.
-        DirectoryLock.acquire(folder, "the next").close();
+        DirectoryLock.acquire(tempDir, "the next").close();
     }
 
     @Test
-    void shouldKnowTheFolderAgainWhenItIsReachedByASymbolicLink() throws IOException {
-        Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
+    void shouldResolveSymbolicLinks() throws IOException {
+        Path link = Files.createSymbolicLink(tempDir.resolve("link"), Files.createDirectory(tempDir.resolve("real")));
         try (DirectoryLock held = DirectoryLock.acquire(link, "the first")) {
-            assertThat(held.directory()).isEqualTo(folder.resolve("real").toRealPath());
+            assertThat(held.directory()).isEqualTo(tempDir.resolve("real").toRealPath());
             assertThatExceptionOfType(DirectoryInUseException.class)
-                    .isThrownBy(() -> DirectoryLock.acquire(folder.resolve("real"), "the second"));
+                    .isThrownBy(() -> DirectoryLock.acquire(tempDir.resolve("real"), "the second"));
         }
     }
 
     @Test
-    void shouldFailWhenTheFolderCannotBeMade() throws IOException {
-        Path file = Files.createFile(folder.resolve("file"));
+    void shouldFailWhenDirectoryCannotBeCreated() throws IOException {
+        Path file = Files.createFile(tempDir.resolve("file"));
 
         assertThatExceptionOfType(IOException.class)
                 .isThrownBy(() -> DirectoryLock.acquire(file.resolve("below"), "the first"))

@@ -21,16 +21,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class JsonFileTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private record Content(String text) {}
 
     /** Uses JDK Flight Recorder to observe each fsync. */
     @Test
-    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "directories cannot be synced there")
-    void shouldSyncTheFileAndThenItsFolder() throws IOException {
-        Path state = folder.resolve("state");
-        Path events = folder.resolve("events.jfr");
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows cannot sync directories")
+    void shouldSyncFileBeforeDirectory() throws IOException {
+        Path state = directory.resolve("state");
+        Path events = directory.resolve("events.jfr");
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold();
             recording.start();
@@ -41,12 +41,12 @@ class JsonFileTest {
         assertThat(RecordingFile.readAllEvents(events).stream()
                         .sorted(Comparator.comparing(RecordedEvent::getStartTime))
                         .map(event -> Path.of(event.getString("path"))))
-                .containsSubsequence(folder, state.resolve("peers.json.new"), state);
+                .containsSubsequence(directory, state.resolve("peers.json.new"), state);
     }
 
     @Test
-    void shouldNeitherReadNorWriteAFileAboveTheLimit() throws IOException {
-        JsonFile file = new JsonFile(Files.write(folder.resolve("peers.json"), new byte[(1 << 20) + 1]));
+    void shouldRejectOversizedFileOnReadAndWrite() throws IOException {
+        JsonFile file = new JsonFile(Files.write(directory.resolve("peers.json"), new byte[(1 << 20) + 1]));
 
         assertThatThrownBy(() -> file.read(json -> json)).hasMessageContaining("limit of 1048576 bytes");
         assertThatThrownBy(() -> file.write(new Content("x".repeat(1 << 20)))).hasMessageContaining("limit of 1048576");
@@ -58,8 +58,8 @@ class JsonFileTest {
         {"cluster":"1","put":{},"removed":[]}   | Not a JSON Array: {}
         {"cluster":"1","put":[{}],"removed":[]} | "id" is missing
         """)
-    void shouldNameTheFileAndTheErrorWhenItIsGarbled(String content, String error) throws IOException {
-        Path path = Files.writeString(folder.resolve("peers.json"), content);
+    void shouldReportPathAndCauseWhenFileIsInvalid(String content, String error) throws IOException {
+        Path path = Files.writeString(directory.resolve("peers.json"), content);
         ChangesFile<MemberId> file = new ChangesFile<>(path, ClusterId.parse("1"), (id, json) -> id, id -> id);
 
         assertThatThrownBy(file::read).hasMessageContainingAll(path.toString(), error);

@@ -194,7 +194,8 @@ final class RelayArguments {
                         .map(MemberId::toString)
                         .orElse(known.cluster().toString()))
                 .orElse(local.orElse("cluster"));
-        Storage storage = directories.storage(Directories.defaultPath(owner, "relay"), state -> state.resolve("snapshots"));
+        Storage storage =
+                directories.storage(Directories.defaultPath(owner, "relay"), state -> state.resolve("snapshots"));
         // Checksums apply only to snapshot uploads, which must be stored on disk.
         OptionException.excludes(
                 TransportOptions.CHECKSUMS + " on",

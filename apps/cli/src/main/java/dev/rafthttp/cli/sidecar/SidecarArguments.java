@@ -189,7 +189,8 @@ public final class SidecarArguments {
                 transportSettings(cluster).with(builder -> builder.remotePolicy(remotes)),
                 api,
                 callback(listeners),
-                directories.storage(Directories.defaultPath(self, "state"), state -> Directories.defaultPath(self, "snapshots")),
+                directories.storage(
+                        Directories.defaultPath(self, "state"), state -> Directories.defaultPath(self, "snapshots")),
                 Optional.ofNullable(directories.snapshotSourceDir),
                 transport.grace(),
                 testing.experiment());

@@ -16,11 +16,7 @@ import java.util.List;
  */
 enum Metric {
     ACTIVE_PEERS(GAUGE, "etcd_network_active_peers", Labels.LOCAL_REMOTE, "1 while the peer is active, otherwise 0"),
-    DISCONNECTS(
-            COUNTER,
-            "etcd_network_disconnected_peers_total",
-            Labels.LOCAL_REMOTE,
-            "Disconnections from the peer"),
+    DISCONNECTS(COUNTER, "etcd_network_disconnected_peers_total", Labels.LOCAL_REMOTE, "Disconnections from the peer"),
     PEER_SENT_BYTES(
             COUNTER,
             "etcd_network_peer_sent_bytes_total",

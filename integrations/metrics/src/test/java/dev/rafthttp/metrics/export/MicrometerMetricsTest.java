@@ -18,7 +18,7 @@ class MicrometerMetricsTest {
             Statuses.start(MicrometerMetrics.in(registry, MemberId.parse("a")), MemberId.parse("b"));
 
     @Test
-    void shouldHaveTheSameValuesAsPrometheusWhenSomethingIsCounted() {
+    void shouldExportCountersGaugesAndTimers() {
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 100);
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 50);
         b.dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.QUEUE_FULL);
@@ -47,7 +47,7 @@ class MicrometerMetricsTest {
     }
 
     @Test
-    void shouldHaveNoMetersWhenThePeerIsRemoved() {
+    void shouldRemoveMetersWhenPeerIsRemoved() {
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 100);
         assertThat(registry.getMeters()).isNotEmpty();
 

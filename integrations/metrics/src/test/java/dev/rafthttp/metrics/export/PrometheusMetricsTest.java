@@ -71,7 +71,7 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldCountMessagesByLaneAndTypeWhenTheyAreSentAndReceived() {
+    void shouldCountMessagesByLaneAndType() {
         PeerListener b = Statuses.start(ofA, B);
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 1, 100);
         b.sent(Lane.MSGAPP, MessageType.MsgApp, 2, 50);
@@ -89,7 +89,7 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldTellDirectionAndReasonWhenMessagesAreDropped() {
+    void shouldLabelDropsWithDirectionAndReason() {
         PeerListener b = Statuses.start(ofA, B);
         b.dropped(Direction.OUTBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
         b.dropped(Direction.INBOUND, Lane.MESSAGE, 0, MessageType.MsgProp, DropReason.CLOSED);
@@ -105,7 +105,7 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldHaveNoSeriesWhenAPeerWasRemovedOrNeverAdded() {
+    void shouldOmitSeriesForRemovedOrUnstartedPeers() {
         PeerListener b = Statuses.start(ofA, B);
         b.sent(Lane.MESSAGE, MessageType.MsgVote, 1, 1);
         assertThat(series("rafthttp_sent_messages")).hasSize(1);
@@ -118,7 +118,7 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldHaveOneSeriesForAllMembersThatAreNoPeers() {
+    void shouldShareOneSeriesAcrossUnknownPeers() {
         Statuses.start(ofA, B);
         for (long id = 100; id < 200; id++) {
             ofA.forUnknown(new MemberId(id))
@@ -130,7 +130,7 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldAddWhatSeveralTransportsCountWhenLabelsDoNotTellThemApart() {
+    void shouldSumIdenticalSeriesAcrossTransports() {
         PeerListener fromA = Statuses.start(ofA, B);
         PeerListener fromC = Statuses.start(metrics.of(C), B);
         for (PeerListener b : List.of(fromA, fromC)) {
@@ -154,7 +154,7 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldCountSnapshotsAsEtcdDoesWhenTheyEnd() {
+    void shouldExportEtcdSnapshotMetrics() {
         PeerListener b = Statuses.start(ofA, B, snapshot(true, State.TRANSFERRING, 400, 100));
         b.snapshotEnded(Direction.OUTBOUND, true, 1_000, 200_000_000);
         b.snapshotEnded(Direction.OUTBOUND, false, 500, 0);
@@ -172,7 +172,7 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldTellProgressAndRetriesByDirectionWhenSnapshotsAreUnderWay() {
+    void shouldExportSnapshotProgressAndRetriesByDirection() {
         PeerListener b = Statuses.start(
                 ofA,
                 B,
@@ -204,7 +204,7 @@ class PrometheusMetricsTest {
 
     /** Uses the pipeline lane, because stream lanes have only one writer at a time. */
     @Test
-    void shouldCountEveryMessageWhenManyThreadsPostAtTheSameTime() throws InterruptedException {
+    void shouldCountAllMessagesFromConcurrentSenders() throws InterruptedException {
         int each = 10_000;
         PeerListener b = Statuses.start(ofA, B);
         List<Thread> threads = new ArrayList<>();
@@ -227,14 +227,14 @@ class PrometheusMetricsTest {
     }
 
     @Test
-    void shouldTellWhichPeersAreSlow() {
+    void shouldExportSlowPeerGauge() {
         Statuses.start(ofA, B);
 
         assertThat(value("rafthttp_peer_slow", "local", "a", "peer", "b")).isEqualTo(1);
     }
 
     @Test
-    void shouldRefuseASecondOneWhenARegistryHasTheseMetrics() {
+    void shouldRejectDuplicateRegistration() {
         assertThatThrownBy(() -> PrometheusMetrics.in(registry))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("duplicate");

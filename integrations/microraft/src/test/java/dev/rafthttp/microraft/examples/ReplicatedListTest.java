@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ReplicatedListTest {
 
     @Test
-    void shouldPrintTheListOfTheFourthMemberWhenTheProgramRuns() throws InterruptedException {
+    void shouldReplicateListToAddedMember() throws InterruptedException {
         PrintStream stdout = System.out;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setOut(new PrintStream(printed, true, UTF_8));
