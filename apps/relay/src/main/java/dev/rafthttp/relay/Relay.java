@@ -107,9 +107,9 @@ public final class Relay implements Service {
             return Optional.empty();
         }
         try {
-            folders.take(Directories.STATE_DIR, options.storage().stateDir());
+            folders.lock(Directories.STATE_DIR, options.storage().stateDir());
             return Optional.of(new FileSnapshotStore(
-                    folders.take(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
+                    folders.lock(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()), quota));
         } catch (RuntimeException e) {
             folders.close();
             throw e;
@@ -121,7 +121,7 @@ public final class Relay implements Service {
             return new Membership(
                     names,
                     options,
-                    folders.take(Directories.STATE_DIR, options.storage().stateDir()),
+                    folders.lock(Directories.STATE_DIR, options.storage().stateDir()),
                     proxies);
         } catch (CannotRunException e) {
             folders.close();

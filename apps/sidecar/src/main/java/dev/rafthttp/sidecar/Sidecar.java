@@ -104,7 +104,7 @@ public final class Sidecar implements Service {
                 failures,
                 envelope -> incoming().process(envelope));
         FileSnapshotStore files = orReleased(() -> new FileSnapshotStore(
-                folders.take(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()),
+                folders.lock(Directories.SNAPSHOT_DIR, options.storage().snapshotDir()),
                 options.storage().snapshotQuota()));
         snapshotStore = new ReceivedSnapshots(files);
         SnapshotEvents progress = new SnapshotEvents(nodeEvents);
@@ -120,7 +120,7 @@ public final class Sidecar implements Service {
                 options.transport().encoding().checksums(),
                 removed,
                 cluster.peers(),
-                folders.take(Directories.STATE_DIR, options.storage().stateDir())));
+                folders.lock(Directories.STATE_DIR, options.storage().stateDir())));
         outgoing = new Outgoing(
                 options.member(), peers, transport, unsent, suspension, instruments, limits.receiveBytes());
         link = options.callback()

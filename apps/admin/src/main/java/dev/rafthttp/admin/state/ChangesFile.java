@@ -119,9 +119,9 @@ public final class ChangesFile<M> {
         for (MemberId id : configured) {
             if (changes.removed().contains(id)) {
                 LOG.warn(
-                        "configured member {} is recorded as removed in {} and will be rejected. If the cluster was restored"
-                                + " from a backup, stop this process, delete the file and restart; otherwise remove the member"
-                                + " from the options",
+                        "configured member {} is recorded as removed in {} and will be rejected. If the cluster was"
+                                + " restored from a backup, stop this process, delete the file and restart; otherwise"
+                                + " remove the member from the options",
                         id,
                         path);
             }

@@ -50,7 +50,7 @@ public final class Directories implements AutoCloseable {
      * @return the real path of the directory
      * @throws CannotRunException if the directory is locked by another process, or cannot be created or written
      */
-    public Path take(String option, Path directory) {
+    public Path lock(String option, Path directory) {
         try {
             for (DirectoryLock lock : locks) {
                 if (Files.isDirectory(directory) && lock.directory().equals(directory.toRealPath())) {

@@ -110,7 +110,7 @@ function way(e, name) {
 
 function delay(e) {
   const lost = e.lostStreams > 0 ? `, ${count(e.lostStreams)} streams lost` : "";
-  return `messages take ${duration(e.delayNanos)}, usually ${duration(e.baselineNanos)}${lost}`;
+  return `latency ${duration(e.delayNanos)} (baseline ${duration(e.baselineNanos)})${lost}`;
 }
 
 const SENTENCES = {
