@@ -1,4 +1,4 @@
-/** A client of the sidecar's HTTP API. */
+/** The Java client for the sidecar's HTTP API. */
 module dev.rafthttp.sidecarclient {
     requires transitive dev.rafthttp.core;
     requires com.google.gson;

@@ -22,26 +22,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The peer set that the sidecar should have. Holds messages in the outbox while their recipient is desired but not known to
- * the sidecar. Thread-safe; it locks before the outbox, and completes futures outside the lock.
+ * Synchronizes the desired peer set with the sidecar, and holds outgoing messages to peers that the sidecar has not
+ * added yet. Thread-safe. Lock order: this monitor, then the outbox lock. Futures are completed outside the lock.
  */
 final class DesiredPeers {
     private static final Logger LOG = LoggerFactory.getLogger(DesiredPeers.class);
 
-    /** The statuses that reject the set itself. Any other failure is retried. */
+    /** Statuses that indicate an invalid peer set. All other failures are retried. */
     private static final Set<Integer> INVALID = Set.of(400, 409, 413, 415);
 
-    /** Messages to new peers wait meanwhile, so this is shorter than an election timeout. */
+    /** Shorter than an election timeout, because messages to new peers are held until the update succeeds. */
     private static final long RETRY_MILLIS = 250;
 
     private final RateLimitedLogger retryLog = new RateLimitedLogger(DesiredPeers.class);
     private final SidecarHttp http;
 
-    // Guarded by this.
-    /** The last set is the desired one. Earlier ones are fallbacks until the sidecar has accepted a later one. */
+    // The fields below are guarded by this.
+    /** The last set is the desired one. Earlier sets are kept as fallbacks until the sidecar accepts a later one. */
     private final List<PeerSet> sets = new ArrayList<>();
 
-    /** The members that the sidecar certainly has. */
+    /** The peers confirmed by the sidecar. */
     private final Set<MemberId> known = new HashSet<>();
 
     private @Nullable Outbox outbox;
@@ -79,7 +79,7 @@ final class DesiredPeers {
         return array;
     }
 
-    /** Starts a session with a sidecar that has these peers. */
+    /** Attaches a new session's outbox. {@code sidecarPeers} contains the sidecar's current peers. */
     synchronized void attach(Outbox sessionOutbox, Set<MemberId> sidecarPeers) {
         outbox = sessionOutbox;
         known.clear();
@@ -99,7 +99,7 @@ final class DesiredPeers {
         return sets.get(sets.size() - 1);
     }
 
-    /** Keeps the sidecar up to date, with one request at a time, until the thread is interrupted. */
+    /** Sends peer updates to the sidecar, one request at a time, until the thread is interrupted. */
     void synchronize() throws InterruptedException {
         PeerSet accepted = null;
         while (true) {
@@ -131,12 +131,12 @@ final class DesiredPeers {
         while (sets.isEmpty() || last().equals(accepted)) {
             wait();
         }
-        // The request may remove the others, even if its response is lost.
+        // The request may remove the omitted members even if its response is lost.
         known.retainAll(last().members());
         return last();
     }
 
-    /** Returns the set and those that it supersedes. */
+    /** Marks a set as accepted, and returns it together with the sets that it supersedes. */
     private synchronized List<PeerSet> accept(PeerSet set) {
         int index = sets.indexOf(set);
         List<PeerSet> complete = List.copyOf(sets.subList(0, index + 1));
@@ -151,7 +151,7 @@ final class DesiredPeers {
         holdMissing();
     }
 
-    /** Fails the results that are still open. */
+    /** Fails all incomplete futures. */
     void close() {
         List<PeerSet> open;
         synchronized (this) {

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns the events of one session into reports for Raft, log lines and notifications. One thread reads. */
+/** Translates a session's events into Raft reports, log lines and listener calls. Read by a single thread. */
 final class EventReader {
     private static final Logger LOG = LoggerFactory.getLogger(EventReader.class);
 
@@ -36,15 +36,16 @@ final class EventReader {
         this.draining = draining;
     }
 
-    /** The peers that the sidecar reaches. The caller adds those of the status before reading starts. Thread-safe. */
+    /** Returns the thread-safe set of active peers. The caller seeds it from the status before reading starts. */
     Set<MemberId> active() {
         return active;
     }
 
     /**
-     * Returns when the response has ended.
+     * Handles events until the end of the stream.
      *
-     * @throws IOException also if events were missed. They may include reports, which the end of the session replaces
+     * @throws IOException if reading fails or events were missed. Missed events may include reports, so the session
+     *     must be restarted
      */
     void read(ServerSentEvents events) throws IOException {
         for (Optional<ServerSentEvents.Event> next = events.next(); next.isPresent(); next = events.next()) {

@@ -22,13 +22,14 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Reads the frames of one response and passes them to Raft. The reading thread waits until Raft has accepted an ungrouped
- * message. Proposals and messages of groups wait in bounded backlogs instead, so that they delay nothing else.
+ * Reads frames from one response and delivers them to Raft. The reading thread blocks until Raft accepts each ungrouped
+ * message. Proposals and group messages are queued in bounded backlogs instead, so that they do not delay other
+ * messages.
  */
 final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Handler, AutoCloseable {
     private static final int READ_BYTES = 64 << 10;
 
-    /** The largest array. Only snapshots come near it, because the sidecar limits other messages. */
+    /** The maximum array size. Only snapshots can approach it, because the sidecar limits other messages. */
     private static final int MAX_MESSAGE_BYTES = Integer.MAX_VALUE - 8;
 
     private final RateLimitedLogger dropLog = new RateLimitedLogger(MessageReader.class);
@@ -40,7 +41,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
     private final GroupDispatcher groups;
     private final GroupDispatcher proposals;
 
-    /** The size of the next message's separate data. Owned by the reading thread. */
+    /** The size of the next message's separate data. Accessed only by the reading thread. */
     private OptionalLong separateDataBytes = OptionalLong.empty();
 
     /**
@@ -65,7 +66,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
         return new FairQueue(Outbox.MAX_MESSAGES, HeapLimits.OF_JVM.queueBytes(), System::nanoTime);
     }
 
-    /** Returns when the response or the session has ended. */
+    /** Delivers messages until the end of the stream or the end of the session. */
     void read(InputStream response) throws IOException {
         NodeFrameDecoder decoder = new NodeFrameDecoder(MAX_MESSAGE_BYTES, NodeFrameDecoder.Memory.UNLIMITED);
         byte[] bytes = new byte[READ_BYTES];
@@ -138,7 +139,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
         if (!isSessionLive.getAsBoolean()) {
             return RaftCallback.ACCEPTED;
         }
-        // The stage must not retain the message.
+        // Copy the fields so that the stage does not retain the message.
         MemberId peer = envelope.peer();
         long group = envelope.group();
         MessageType type = envelope.message().getType();
@@ -179,7 +180,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
                 envelope.peer());
     }
 
-    /** Discards the backlogs. Any thread. */
+    /** Discards the backlogs. May be called from any thread. */
     @Override
     public void close() {
         groups.close();

@@ -12,11 +12,11 @@ import java.nio.ByteBuffer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the outbox of one session to the sidecar. Each of the two loops runs on its own thread until it is interrupted. */
+/** Writes a session's outbox to the sidecar. Each of the two write loops runs on its own thread until interrupted. */
 final class MessageWriter {
     static final String PATH = "/v1/messages";
 
-    /** Fits in one write. */
+    /** Sized so that a batch usually fits in one 64 KiB write. */
     private static final int BATCH_BYTES = 60 << 10;
 
     private final RateLimitedLogger snapshotLog = new RateLimitedLogger(MessageWriter.class);
@@ -28,7 +28,7 @@ final class MessageWriter {
         this.outbox = outbox;
     }
 
-    /** Writes everything but large snapshots to the session's long request. */
+    /** Writes all messages except large snapshots to the session's streaming request. */
     void writeMessages(SidecarPost post) throws IOException, InterruptedException {
         NodeFrameEncoder frames = new NodeFrameEncoder();
         while (true) {
@@ -47,7 +47,7 @@ final class MessageWriter {
         frames.clear();
     }
 
-    /** Writes each large snapshot to a request of its own, so that heartbeats do not wait behind it. */
+    /** Posts each large snapshot in a separate request so that it does not delay heartbeats. */
     void writeLargeSnapshots() throws InterruptedException {
         while (true) {
             post(outbox.takeLargeSnapshot());
@@ -63,7 +63,7 @@ final class MessageWriter {
                 post.hangUp();
             }
             SidecarPost.Outcome response = post.outcome();
-            // The sidecar emits the result of a snapshot that it has read.
+            // Once the sidecar has read the snapshot, it reports the result in an event.
             if (messagesRead(response.text()) != 1) {
                 throw SidecarHttp.refused(response.status(), response.text());
             }

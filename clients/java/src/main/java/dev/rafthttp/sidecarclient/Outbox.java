@@ -20,20 +20,20 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The outgoing messages of one session. Any thread sends; one thread dequeues batches, and another large snapshots. Every
- * message that is dropped is reported to Raft.
+ * Queues a session's outgoing messages. Any thread may enqueue; one thread dequeues batches and another dequeues large
+ * snapshots. Every dropped message is reported to Raft.
  */
 final class Outbox {
-    /** The limit for one peer, group and lane: as many as the sidecar queues for a peer. */
+    /** The message limit per peer, group and lane. Matches the sidecar's per-peer limit. */
     static final int MAX_MESSAGES = 4096;
 
-    /** Eight followers with the recommended 8 MiB in flight. One peer or group may use half. */
+    /** Enough for eight followers, each with the recommended 8 MiB in flight. One peer or group may use half. */
     private static final long BULK_BYTES = 64L << 20;
 
-    /** A round of heartbeats of 100,000 replicas. */
+    /** Enough for one heartbeat to each of 100,000 replicas. */
     private static final long URGENT_BYTES = 32L << 20;
 
-    /** Large snapshots are bounded by count, because any size must pass. */
+    /** Large snapshots are bounded by count because they have no size limit. */
     private static final int MAX_LARGE_SNAPSHOTS = 64;
 
     private final RateLimitedLogger dropLog = new RateLimitedLogger(Outbox.class);
@@ -43,7 +43,7 @@ final class Outbox {
     private final Condition batchReady = lock.newCondition();
     private final Condition snapshotReady = lock.newCondition();
 
-    // Guarded by the lock.
+    // The fields below are guarded by the lock.
     private final FairQueue urgent = new FairQueue(MAX_MESSAGES, URGENT_BYTES, System::nanoTime);
     private final FairQueue bulk = new FairQueue(MAX_MESSAGES, BULK_BYTES, System::nanoTime);
     private final FairQueue held = new FairQueue(MAX_MESSAGES, BULK_BYTES, System::nanoTime);
@@ -53,7 +53,7 @@ final class Outbox {
     private Set<MemberId> heldMembers = Set.of();
     private boolean closed;
 
-    /** Says that the client dropped messages that it received from a group at a member. */
+    /** A notification that the client dropped a group's incoming messages from a member. */
     record Overflow(long group, MemberId member) {}
 
     record Batch(List<Overflow> overflows, List<Envelope> messages) {}
@@ -69,7 +69,7 @@ final class Outbox {
 
     /** Queues or drops a message. Never blocks. */
     void send(Envelope envelope) {
-        // Protobuf caches the size, so this also keeps its computation out of the lock.
+        // Protobuf caches the size, so computing it here keeps the work outside the lock.
         boolean isLarge = envelope.message().getSerializedSize() > NodeFrames.LARGE_BYTES;
         lock.lock();
         try {
@@ -133,7 +133,10 @@ final class Outbox {
         }
     }
 
-    /** Queues an overflow frame, unless an equal one is queued. The limit only matters while the sidecar does not read. */
+    /**
+     * Queues an overflow frame unless an identical one is pending. The size limit is reached only if the sidecar stops
+     * reading.
+     */
     void sendOverflow(long group, MemberId member) {
         lock.lock();
         try {
@@ -146,7 +149,7 @@ final class Outbox {
         }
     }
 
-    /** Keeps further messages to exactly these members in the queue, and releases those to other members. */
+    /** Replaces the set of members whose new messages are held, and releases held messages to all other members. */
     void hold(Set<MemberId> members) {
         lock.lock();
         try {
@@ -158,7 +161,10 @@ final class Outbox {
         }
     }
 
-    /** Waits for a batch of about this many bytes, urgent messages first. Only an interrupt ends the wait. */
+    /**
+     * Dequeues a batch of about {@code bytes} bytes, urgent messages first. Blocks until data is available or the
+     * thread is interrupted.
+     */
     Batch takeBatch(int bytes) throws InterruptedException {
         lock.lockInterruptibly();
         try {
@@ -182,7 +188,7 @@ final class Outbox {
         return urgent.messages() > 0 || bulk.messages() > 0;
     }
 
-    /** Waits for a large snapshot. Only an interrupt ends the wait. */
+    /** Dequeues a large snapshot. Blocks until one is available or the thread is interrupted. */
     Envelope takeLargeSnapshot() throws InterruptedException {
         lock.lockInterruptibly();
         try {
@@ -201,7 +207,10 @@ final class Outbox {
         }
     }
 
-    /** Discards the queues and reports the losses. Written messages may have been in a buffer, so they count too. */
+    /**
+     * Discards the queues and reports the losses. Written messages are also reported, because they may still have been
+     * buffered.
+     */
     void close() {
         lock.lock();
         try {

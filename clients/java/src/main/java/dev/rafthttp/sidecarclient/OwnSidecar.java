@@ -9,19 +9,19 @@ import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
 
 /**
- * The sidecar of one member, and how to reach it. Thread-safe.
+ * The local member's sidecar and its expected identity. Thread-safe.
  *
- * @param member the member that the sidecar must belong to
- * @param cluster the cluster of that member
+ * @param member the expected member ID
+ * @param cluster the expected cluster ID
  */
 record OwnSidecar(SidecarHttp http, MemberId member, ClusterId cluster) {
     private static final String STATUS_PATH = "/v1/status";
 
     /**
-     * Asks the sidecar for its status. Blocks for at most 5 s.
+     * Fetches the sidecar's status and verifies its identity. Blocks for at most 5 s.
      *
-     * @throws WrongSidecarException if it is another member's
-     * @throws IOException if there is no response, or not the expected one
+     * @throws WrongSidecarException if the sidecar belongs to another member
+     * @throws IOException if the request fails or the response is invalid
      */
     SidecarStatus status() throws IOException, InterruptedException, WrongSidecarException {
         ContentResponse response = http.ask(HttpMethod.GET, STATUS_PATH);
@@ -36,7 +36,7 @@ record OwnSidecar(SidecarHttp http, MemberId member, ClusterId cluster) {
         return status;
     }
 
-    /** The sidecar's address. */
+    /** Returns the sidecar's address. */
     @Override
     public String toString() {
         return http.toString();

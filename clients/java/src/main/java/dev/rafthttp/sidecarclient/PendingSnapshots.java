@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The unreported snapshots of one session. Each is reported exactly once. Thread-safe. */
+/** Tracks a session's in-flight snapshots and reports each one exactly once. Thread-safe. */
 final class PendingSnapshots {
     private final Reports reports;
 
@@ -16,7 +16,7 @@ final class PendingSnapshots {
     private final Map<Replica, List<Envelope>> pending = new HashMap<>();
     private boolean closed;
 
-    /** All that a {@code snapshot-status} event says about its snapshot. */
+    /** The key that matches a {@code snapshot-status} event to its snapshot. */
     record Replica(MemberId peer, long group, long id) {
         static Replica of(Envelope snapshot) {
             return new Replica(
@@ -28,7 +28,7 @@ final class PendingSnapshots {
         this.reports = reports;
     }
 
-    /** Registers a snapshot before the sidecar can read it. If the session has ended, reports a failure and returns false. */
+    /** Registers a snapshot before it is sent. If the session is closed, reports a failure and returns false. */
     synchronized boolean add(Envelope snapshot) {
         if (closed) {
             reports.snapshot(snapshot, SnapshotStatus.FAILURE);
@@ -38,14 +38,14 @@ final class PendingSnapshots {
         return true;
     }
 
-    /** Reports the oldest snapshot to a replica, if there is one. */
+    /** Reports the result of the oldest pending snapshot to the replica, if any. */
     synchronized void complete(Replica replica, SnapshotStatus status) {
         report(replica, 0, status);
     }
 
     /**
-     * Reports a snapshot that the sidecar will not report. If the event of another snapshot to the same replica was attributed
-     * to this one, the other is reported instead.
+     * Reports a failure for a snapshot that will receive no event. If another snapshot's event was already attributed
+     * to this one, reports the other snapshot instead.
      */
     synchronized void fail(Envelope snapshot) {
         Replica replica = Replica.of(snapshot);
@@ -63,7 +63,7 @@ final class PendingSnapshots {
         }
     }
 
-    /** Reports all snapshots as failed. */
+    /** Reports all pending snapshots as failed. */
     synchronized void close() {
         closed = true;
         pending.values().stream()

@@ -15,7 +15,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes reports to Raft on an executor, so never inside {@code send} or under a lock. Thread-safe. */
+/**
+ * Delivers reports to Raft on an executor, so that callbacks never run inside {@code send} or under a lock.
+ * Thread-safe.
+ */
 final class Reports {
     private static final Logger LOG = LoggerFactory.getLogger(Reports.class);
 
@@ -24,7 +27,7 @@ final class Reports {
     private final LongAdder droppedMessages = new LongAdder();
     private final AtomicBoolean isRemoved = new AtomicBoolean();
 
-    /** The subjects of queued reports. An equal report is coalesced. */
+    /** The keys of queued reports, used to coalesce duplicates. */
     private final Set<Object> queued = ConcurrentHashMap.newKeySet();
 
     private record Drop(MemberId peer, long group, DropReason reason) {}
@@ -42,7 +45,7 @@ final class Reports {
         coalesce(new Drop(peer, group, reason), raft -> raft.reportDropped(peer, group, reason));
     }
 
-    /** Counts and reports an outgoing message that the client has dropped. */
+    /** Counts and reports a dropped outgoing message. */
     void dropped(Envelope envelope, DropReason reason) {
         droppedMessages.increment();
         if (envelope.group() == Envelope.NO_GROUP || reason == DropReason.UNREACHABLE) {
@@ -60,7 +63,7 @@ final class Reports {
         report(raft -> raft.reportSnapshot(snapshot, status));
     }
 
-    /** Reports the removal once, although the sidecar repeats it in every session. */
+    /** Reports the member's removal only once, although the sidecar repeats the event in every session. */
     void removed(RemovedMemberException cause) {
         if (isRemoved.compareAndSet(false, true)) {
             report(raft -> raft.reportRemoved(cause));

@@ -2,15 +2,16 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.Envelope;
 
-/** Receives each MsgSnap whose data is stored at the sidecar, instead of the node's {@code RaftCallback}. */
+/** Handles snapshots whose data is stored at the sidecar. These messages bypass the node's {@code RaftCallback}. */
 @FunctionalInterface
 public interface SeparateSnapshotHandler {
     /**
-     * Reads the data with {@code readSnapshot}, passes the message to Raft, and calls {@code deleteSnapshot}. May block,
-     * which delays only other snapshots. The thread is interrupted when the session ends.
+     * Handles a snapshot. Implementations should read the data with {@code readSnapshot}, pass the message to Raft, and
+     * then call {@code deleteSnapshot}. Blocking delays only other snapshots. The thread is interrupted when the
+     * session closes.
      *
-     * @param dataBytes the size of the separate data
-     * @throws Exception to have it logged. The leader sends the snapshot again
+     * @param dataBytes the size of the separate data in bytes
+     * @throws Exception if handling fails. The exception is logged, and the leader sends the snapshot again
      */
     void accept(Envelope snapshot, long dataBytes) throws Exception;
 }

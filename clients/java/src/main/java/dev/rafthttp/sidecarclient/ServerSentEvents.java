@@ -8,15 +8,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads {@code text/event-stream}, as the HTML standard defines it. Used by one thread. */
+/** Parses a {@code text/event-stream} as defined by the HTML standard. Not thread-safe. */
 final class ServerSentEvents {
     private final BufferedReader lines;
 
     /**
-     * One event.
+     * A server-sent event.
      *
-     * @param id empty if the event has none
-     * @param data the lines of its data, joined
+     * @param id the event ID, if any
+     * @param data the data lines, joined with newlines
      */
     record Event(Optional<String> id, String name, String data) {}
 
@@ -24,11 +24,11 @@ final class ServerSentEvents {
         lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8));
     }
 
-    /** Waits for the next event; empty at the end. An event that the end cuts off does not count. */
+    /** Returns the next event, or empty at the end of the stream. A truncated final event is discarded. */
     Optional<Event> next() throws IOException {
         @Nullable String id = null;
         String name = "";
-        // Null as long as there is no line of data, because one without a value is data, too.
+        // Null until the first data line, because an empty data line still produces an event.
         @Nullable StringBuilder data = null;
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             if (line.isEmpty()) {
@@ -51,7 +51,7 @@ final class ServerSentEvents {
                             ? new StringBuilder(value)
                             : data.append('\n').append(value);
                 default -> {
-                    // A comment, or a field of another version.
+                    // Ignore comments and unknown fields.
                 }
             }
         }

@@ -20,22 +20,22 @@ import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The long requests to the sidecar with their queues and threads. They start together, and when one request ends, all are
+ * A set of streaming requests to the sidecar, with their queues and threads. When any request terminates, all are
  * closed and the queues are discarded.
  *
  * <p>One thread calls {@link #connect}, {@link #awaitEnd} and {@link #close}; the other methods are thread-safe.
  */
 final class Session implements AutoCloseable {
     /**
-     * After a longer suspension of the process, received messages are stale: a forwarded proposal could overwrite newer
-     * writes.
+     * If the process is suspended for longer, received messages are discarded, because a stale forwarded proposal could
+     * overwrite newer writes.
      */
     static final Duration MAX_SUSPENSION = Duration.ofSeconds(4);
 
-    /** The precision with which a suspension is measured. */
+    /** The polling interval for detecting process suspension. */
     private static final long TICK_MILLIS = 250;
 
-    /** An interrupted thread ends at once, unless it is in a callback that blocks. */
+    /** Interrupted threads exit promptly unless they are blocked in a callback. */
     private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Context context;
@@ -49,11 +49,11 @@ final class Session implements AutoCloseable {
     private volatile boolean isConnected;
 
     /**
-     * What all sessions of a client share.
+     * The dependencies shared by all sessions of a client.
      *
      * @param executor drains the backlogs of received messages
      * @param inlinesSnapshotData whether the sidecar should deliver separate data inside the message
-     * @param clock nanoseconds, as {@link System#nanoTime}
+     * @param clock a nanosecond clock such as {@link System#nanoTime}
      */
     record Context(
             OwnSidecar sidecar,
@@ -78,9 +78,10 @@ final class Session implements AutoCloseable {
     }
 
     /**
-     * Opens the requests. Events are first, so that no report is missed.
+     * Opens the requests, starting with the event stream so that no report is missed.
      *
-     * @param publish runs when messages can be queued. That is before any is received, so that no response is dropped
+     * @param publish called once messages can be queued. It runs before any message is received, so that no Raft
+     *     response is dropped
      */
     void connect(Runnable publish) throws IOException, InterruptedException, WrongSidecarException {
         SidecarHttp http = context.sidecar().http();
@@ -89,7 +90,7 @@ final class Session implements AutoCloseable {
         if (stream.next().filter(first -> first.name().equals("run")).isEmpty()) {
             throw new IOException("the event stream did not start with a run event");
         }
-        // Read again, so that no change falls between the status and the events.
+        // Fetch the status again so that no change is missed between the status and the first event.
         SidecarStatus status = context.sidecar().status();
         events.active().addAll(status.active());
         context.peers().attach(outbox, status.peers());
@@ -141,7 +142,7 @@ final class Session implements AutoCloseable {
         ended.countDown();
     }
 
-    /** Returns whether received messages may be delivered. Ends the session if the process was suspended. */
+    /** Returns whether received messages may be delivered. Terminates the session if the process was suspended. */
     private boolean isLive() {
         return isLiveAt(context.clock().getAsLong());
     }
@@ -154,7 +155,7 @@ final class Session implements AutoCloseable {
         return endCause.get() == null;
     }
 
-    /** Notes regularly that the process runs, until the session ends. Returns the cause. */
+    /** Blocks until the session terminates and returns the cause. Ticks the suspension detector while waiting. */
     Throwable awaitEnd() throws InterruptedException {
         while (true) {
             long now = context.clock().getAsLong();

@@ -8,7 +8,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs one {@link Session} after another on its own thread. Started once and closed once; the rest is thread-safe. */
+/**
+ * Runs {@link Session}s on a dedicated thread, reconnecting with backoff. Call {@link #start} and {@link #close} once
+ * each; the other methods are thread-safe.
+ */
 final class SessionLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionLoop.class);
 
@@ -17,23 +20,23 @@ final class SessionLoop implements AutoCloseable {
 
     private static final long MAX_BACKOFF_MILLIS = 1000;
 
-    /** Longer than a session takes to close. */
+    /** Longer than the time needed to close a session. */
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
     private final Session.Context context;
     private final Consumer<WrongSidecarException> refused;
     private final Thread thread;
 
-    /** Closed between sessions, so that it drops and reports what is sent. */
+    /** Between sessions, this is a closed session that drops and reports every message. */
     private volatile Session current;
 
     private volatile boolean closed;
 
-    // Owned by the thread.
+    // Accessed only by the loop thread.
     private long backoffMillis = MIN_BACKOFF_MILLIS;
     private boolean isOutage;
 
-    /** @param refused called on the loop's thread, which then ends */
+    /** @param onWrongSidecar called on the loop thread, which then exits */
     SessionLoop(Session.Context context, Consumer<WrongSidecarException> refused) {
         this.context = context;
         this.refused = refused;
@@ -51,7 +54,7 @@ final class SessionLoop implements AutoCloseable {
         return current;
     }
 
-    /** Waits for a session for a limited time. Without one, the result is closed. */
+    /** Waits for a connected session. Returns the current, unconnected session if the timeout elapses. */
     synchronized Session awaitSession(Duration timeout) throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!closed && !current.isConnected() && deadline - System.nanoTime() > 0) {
@@ -87,7 +90,7 @@ final class SessionLoop implements AutoCloseable {
             }
             long startNanos = System.nanoTime();
             Throwable cause = session.awaitEnd();
-            // Two nodes on one sidecar end each other's sessions at once, so a short session counts as a failure.
+            // Two nodes that share a sidecar keep evicting each other, so only a long session resets the backoff.
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_BACKOFF_MILLIS) {
                 backoffMillis = MIN_BACKOFF_MILLIS;
             }
@@ -107,7 +110,7 @@ final class SessionLoop implements AutoCloseable {
         }
     }
 
-    /** Jetty's message describes the whole connection, which is too long for a log line. */
+    /** Describes a failure briefly. Jetty's EOF messages dump the whole connection state. */
     private static String describe(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof EOFException) {
@@ -117,7 +120,7 @@ final class SessionLoop implements AutoCloseable {
         return failure instanceof IOException ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
-    /** Ends the session and the thread. */
+    /** Closes the session and stops the thread. */
     @Override
     public void close() {
         closed = true;

@@ -29,18 +29,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a Raft node to its peers through its sidecar, which is another process.
+ * Connects a Raft node to its peers through a sidecar process.
  *
- * <p>The client keeps one session with the sidecar. When any request of the session ends, or the process was suspended for
- * 4 s, the client discards its queues in both directions, reports the losses to Raft, and reconnects after 100 ms to 1 s.
+ * <p>The client maintains one session with the sidecar. If any request in the session terminates, or the process is
+ * suspended for 4 s, the client discards its queues in both directions, reports the losses to Raft, and reconnects
+ * after 100 ms to 1 s.
  *
- * <p>Started once and closed once, in this order, by its owner; all other methods are thread-safe. It uses at most 16 daemon
- * threads, for any number of peers.
+ * <p>The owner calls {@link #start} and then {@link #close}, once each; all other methods are thread-safe. The client
+ * uses at most 16 daemon threads, regardless of the number of peers.
  */
 public final class SidecarClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarClient.class);
 
-    /** A session with a running sidecar starts much sooner. */
+    /** How long an upload waits for a session. Connecting to a running sidecar is much faster. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(5);
 
     private final OwnSidecar sidecar;
@@ -83,33 +84,32 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Begins to configure a client.
+     * Returns a new builder.
      *
-     * @param address the address on which the sidecar listens for its node: {@code http(s)://HOST:PORT} or
-     *     {@code unix:/PATH}
-     * @param member the ID of the node
-     * @param cluster the ID of its cluster
-     * @param callback receives the messages and reports, concurrently on the client's threads, and must not block. An
-     *     incomplete stage from {@link RaftCallback#process} applies backpressure to all later messages, with two exceptions:
-     *     for a MsgProp it delays only later proposals, and for a message of a group only that group. Their backlogs are
-     *     bounded, and drop what does not fit. Exceptions are logged. {@link RaftCallback#isIdRemoved} is never called,
-     *     because the sidecar knows the removed members
+     * @param address the sidecar's {@code --listen-node} address: {@code http(s)://HOST:PORT} or {@code unix:/PATH}
+     * @param member the local member ID
+     * @param cluster the cluster ID
+     * @param callback receives messages and reports concurrently on the client's threads, and must not block. An
+     *     incomplete stage from {@link RaftCallback#process} applies backpressure to all later messages, except that a
+     *     MsgProp delays only later proposals and a group message delays only that group. Those backlogs are bounded
+     *     and drop messages when full. Exceptions are logged. {@link RaftCallback#isIdRemoved} is never called, because
+     *     the sidecar tracks removed members
      */
     public static Builder builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
         return new Builder(address, member, cluster, callback);
     }
 
-    /** Begins to send and to receive, now or as soon as there is a sidecar. */
+    /** Starts the client, which connects in the background as soon as the sidecar is available. */
     public void start() {
         sidecar.http().start();
         sessions.start();
     }
 
     /**
-     * Sends a message to the member in its {@code to} field. Neither blocks nor throws. A MsgSnap may have any size.
+     * Sends a message to the member in its {@code to} field. Never blocks or throws. A MsgSnap has no size limit.
      *
-     * <p>Heartbeats, votes and responses overtake queued entries. The message is dropped and reported if there is no session,
-     * or if 4,096 messages or 32 MiB are queued for its peer.
+     * <p>Heartbeats, votes and responses are sent ahead of queued entries. The message is dropped and reported if the
+     * client is disconnected, or if 4,096 messages or 32 MiB are queued for the peer.
      */
     public void send(Message message) {
         if (message.getTo() != 0) {
@@ -118,22 +118,23 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Sends a message of one of many groups, as {@link #send(Message)} does. Each group has a queue of its own, and they share the
-     * connection by bytes. Drops, and the end of a MsgSnap, are reported as {@link RaftCallback} says.
+     * Sends a group message, with the same semantics as {@link #send(Message)}. Each group has its own queue and a fair
+     * share of the bandwidth. Drops and snapshot results are reported through {@link RaftCallback}.
      */
     public void send(Envelope envelope) {
         sessions.current().outbox().send(envelope);
     }
 
     /**
-     * Sets the desired peers. Does not block: the client retries until the sidecar has them, and sets them again in every
-     * session. Messages to a new peer wait until the sidecar has it. Both arguments may include the local member.
+     * Sets the desired peers without blocking. The client retries until the sidecar accepts the set, and sends it again
+     * after each reconnect. Messages to a new peer are held until the sidecar has added the peer. Both arguments may
+     * include the local member.
      *
      * @param urls the peer URLs of each member
-     * @param removed the members that the sidecar tells to stop
-     * @return completes on a thread of the client when the sidecar has this set or a later one. Fails with an {@link
-     *     IllegalArgumentException} if the set is invalid, in which case the previous set applies, and with an {@link
-     *     IllegalStateException} if the client is closed first
+     * @param removed former members, which the sidecar notifies of their removal
+     * @return a future that completes on a client thread when the sidecar accepts this set or a later one. It fails
+     *     with {@link IllegalArgumentException} if the set is invalid, in which case the previous set remains in
+     *     effect, or with {@link IllegalStateException} if the client is closed first
      */
     public CompletableFuture<Void> setPeers(Map<MemberId, List<URI>> urls, Set<MemberId> removed) {
         return peers.set(urls, removed);
@@ -145,97 +146,101 @@ public final class SidecarClient implements AutoCloseable {
     }
 
     /**
-     * Sends a snapshot with separate data, which need not fit in memory. Blocks until the sidecar has read all of it, or has rejected it. The sidecar reads
-     * as fast as its disk allows, or as the peer takes it if the data does not fit there. Eight snapshots to a peer are
-     * posted at a time, and further calls wait in their order.
+     * Sends a snapshot with separate data, which need not fit in memory. Blocks until the sidecar has read all the data
+     * or rejected the request. The upload is limited by the sidecar's disk speed, or by the peer if the data does not
+     * fit on that disk. At most eight uploads per peer run concurrently; further calls wait in FIFO order.
      *
-     * <p>{@link RaftCallback#reportSnapshot} is called exactly once, also if this method throws an IOException or the
+     * <p>{@link RaftCallback#reportSnapshot} is called exactly once, even if this method throws an IOException or the
      * sidecar restarts.
      *
      * @param snapshot a MsgSnap
-     * @param snapshotData read by this thread, and closed
-     * @throws IllegalArgumentException if the message is of another type; {@code snapshotData} is then left alone
-     * @throws IOException if the sidecar rejects it or is unreachable, or if the data cannot be read
+     * @param snapshotData the data, which is read and closed on the calling thread
+     * @throws IllegalArgumentException if the message is not a MsgSnap; {@code snapshotData} is then neither read nor
+     *     closed
+     * @throws IOException if the sidecar is unreachable or rejects the snapshot, or if the data cannot be read
      */
     public void sendSnapshot(Envelope snapshot, InputStream snapshotData) throws IOException, InterruptedException {
         snapshots.send(snapshot, snapshotData, awaitPendingSnapshots());
     }
 
     /**
-     * As {@link #sendSnapshot}, but the sidecar reads the data from a file. Blocks until it has opened the file, which
-     * may then be deleted, but not changed. Waits while the sidecar has too many snapshots pending.
+     * Sends a snapshot like {@link #sendSnapshot}, but the sidecar reads the data from a file. Blocks until the sidecar
+     * has opened the file, which may then be deleted but must not be modified. Retries while the sidecar has too many
+     * snapshots pending.
      *
-     * @param name of a file in the sidecar's {@code --snapshot-source-dir}, without a directory
+     * @param name the name of a file in the sidecar's {@code --snapshot-source-dir}, without a directory
      */
     public void sendSnapshotFile(Envelope snapshot, String name) throws IOException, InterruptedException {
         snapshots.sendFile(snapshot, name, awaitPendingSnapshots());
     }
 
-    /** Only a session receives the result of a snapshot. */
+    /** Waits for a session, because snapshot results arrive on its event stream. */
     private PendingSnapshots awaitPendingSnapshots() {
         try {
             return sessions.awaitSession(SESSION_TIMEOUT).outbox().snapshots();
         } catch (InterruptedException interrupted) {
-            // The upload then fails, and is reported.
+            // Preserve the interrupt so that the upload fails and is reported.
             Thread.currentThread().interrupt();
             return sessions.current().outbox().snapshots();
         }
     }
 
     /**
-     * Limits the bytes per second of all snapshots that the sidecar sends, until it is restarted. Blocks for at most 5 s.
+     * Limits the combined rate of all outbound snapshots until the sidecar restarts. Blocks for at most 5 s.
      *
-     * @param bytesPerSecond 32 KiB or more; 0 for no limit
-     * @throws IOException if the sidecar refuses it, or is out of reach
+     * @param bytesPerSecond at least 32 KiB, or 0 for no limit
+     * @throws IOException if the sidecar is unreachable or rejects the rate
      */
     public void setSnapshotRate(long bytesPerSecond) throws IOException, InterruptedException {
         snapshots.setRate(bytesPerSecond);
     }
 
     /**
-     * Opens the separate data of a MsgSnap that was passed to {@link Builder#separateSnapshots}.
+     * Opens the separate data of a MsgSnap that was passed to the {@link Builder#separateSnapshots} handler.
      *
-     * @param group that of its envelope; 0 in a program with one group
+     * @param group the envelope's group, or 0 for an ungrouped snapshot
      * @param term the term in the snapshot's metadata
      * @param index the index in the snapshot's metadata
-     * @return the data. The caller must close it; any thread may do so, which also ends a read that blocks
-     * @throws IOException if there is no such data, or the sidecar is unreachable
+     * @return the data stream, which the caller must close. Closing it from any thread aborts a blocked read
+     * @throws IOException if the data does not exist or the sidecar is unreachable
      */
     public InputStream readSnapshot(long group, long term, long index) throws IOException, InterruptedException {
         return snapshots.read(group, term, index);
     }
 
     /**
-     * Deletes snapshot data from the sidecar. Call it once for each MsgSnap that came with data. Blocks for at most 5 s.
+     * Deletes a snapshot's separate data from the sidecar. Call this once for each MsgSnap with separate data. Blocks
+     * for at most 5 s.
      *
-     * @return whether there was such data
+     * @return whether the data existed
      * @throws IOException if the sidecar is unreachable
      */
     public boolean deleteSnapshot(long group, long term, long index) throws IOException, InterruptedException {
         return snapshots.delete(group, term, index);
     }
 
-    /** Whether the client has a session with the sidecar. */
+    /** Returns whether the client is connected to the sidecar. */
     public boolean isConnected() {
         return sessions.current().isConnected();
     }
 
-    /** Whether the sidecar reaches a peer, according to its events; false without a connection. */
+    /** Returns whether the sidecar last reported the peer as active. Returns false while disconnected. */
     public boolean isReachable(MemberId peer) {
         return sessions.current().isReachable(peer);
     }
 
     /**
-     * Asks the sidecar for its status. Blocks for at most 5 s. Only between {@link #start} and {@link #close}.
+     * Fetches the sidecar's status. Blocks for at most 5 s. May be called only between {@link #start} and {@link
+     * #close}.
      *
      * @throws WrongSidecarException if the sidecar belongs to another member
-     * @throws IOException if there is no response, or not the expected one
+     * @throws IOException if the request fails or the response is invalid
      */
     public SidecarStatus status() throws IOException, InterruptedException, WrongSidecarException {
         return sidecar.status();
     }
 
-    /** Ends both directions, within 6 s. What waits to be sent is dropped. */
+    /** Stops sending and receiving, and drops queued messages. Returns within 6 s. */
     @Override
     public void close() {
         sessions.close();
@@ -249,7 +254,7 @@ public final class SidecarClient implements AutoCloseable {
         return "sidecar " + sidecar + (isConnected() ? ", connected, " : ", not connected, ") + dropped() + " dropped";
     }
 
-    /** Configures a client. Used by one thread. */
+    /** Builds a {@link SidecarClient}. Not thread-safe. */
     public static final class Builder {
         private final URI address;
         private final MemberId member;
@@ -271,13 +276,13 @@ public final class SidecarClient implements AutoCloseable {
             this.callback = callback;
         }
 
-        /** The token in the sidecar's {@code --node-token-file}; none by default. */
+        /** Sets the bearer token, which must match the sidecar's {@code --node-token-file}. The default is none. */
         public Builder token(String nodeToken) {
             return token(() -> nodeToken);
         }
 
         /**
-         * As above, but asked for the token at every request. {@link #tokenFile} is the usual case.
+         * Sets a supplier that provides the bearer token for each request. Most callers should use {@link #tokenFile}.
          */
         public Builder token(Supplier<String> nodeToken) {
             token = Optional.of(nodeToken);
@@ -285,9 +290,9 @@ public final class SidecarClient implements AutoCloseable {
         }
 
         /**
-         * The file with the token, which is read again for every request.
+         * Sets the token file, which is reread for each request.
          *
-         * @throws UncheckedIOException if the file cannot be read, or holds no token
+         * @throws UncheckedIOException if the file cannot be read or contains no valid token
          */
         public Builder tokenFile(Path file) {
             try {
@@ -298,11 +303,11 @@ public final class SidecarClient implements AutoCloseable {
         }
 
         /**
-         * Who must have issued the sidecar's certificate, if its address is {@code https}; by default a CA that the JVM
-         * trusts. Changes of the file apply to new connections within 2 s.
+         * Sets the CAs used to verify an {@code https} sidecar. The default is the JVM's trust store. Changes to the
+         * file apply to new connections within 2 s.
          *
-         * @param caFile certificates in PEM, one or more
-         * @throws UncheckedIOException if the file cannot be read, or holds something else
+         * @param caFile a PEM file with one or more certificates
+         * @throws UncheckedIOException if the file cannot be read or is invalid
          */
         public Builder trusting(Path caFile) {
             try {
@@ -314,49 +319,50 @@ public final class SidecarClient implements AutoCloseable {
         }
 
         /**
-         * Sets what is called if the sidecar belongs to another member. It is called once, on a thread of the client.
-         * Nothing was sent through that sidecar, and the client does not try again. By default the client logs an
-         * error.
+         * Sets the listener to call if the sidecar belongs to another member. It is called once, on a client thread.
+         * The client sends nothing through that sidecar and does not retry. The default listener logs an error.
          */
         public Builder refused(Consumer<WrongSidecarException> told) {
             refused = told;
             return this;
         }
 
-        /** Sets what is told the progress of snapshots, about once per second, on the thread of the events. It must not block. */
+        /**
+         * Sets the listener for snapshot progress. It is called about once per second on the event thread and must not
+         * block.
+         */
         public Builder snapshotProgress(Consumer<SnapshotEvent> told) {
             progress = told;
             return this;
         }
 
         /**
-         * Sets what runs when the sidecar begins to shut down. It carries messages until this client is closed or its
-         * grace period ends, so a leader should transfer its leadership now. Runs on the thread of the events, again if
-         * the client reconnects meanwhile, and must not block.
+         * Sets the listener to call when the sidecar begins to shut down. The sidecar keeps forwarding messages until
+         * this client is closed or the grace period expires, so a leader should transfer leadership at this point. The
+         * listener runs on the event thread, runs again if the client reconnects during the shutdown, and must not
+         * block.
          */
         public Builder draining(Runnable listener) {
             draining = listener;
             return this;
         }
 
-        /**
-         * Opts in to separate snapshot data. By default, such data arrives inside the MsgSnap.
-         */
+        /** Enables separate snapshot data. By default, the data is delivered inside the MsgSnap. */
         public Builder separateSnapshots(SeparateSnapshotHandler handler) {
             separateSnapshots = Optional.of(handler);
             return this;
         }
 
-        /** Replaces the clock that detects a suspension, for tests. */
+        /** Sets the clock used to detect process suspension. Visible for testing. */
         Builder clock(LongSupplier nanos) {
             clock = nanos;
             return this;
         }
 
         /**
-         * A client that is not started yet.
+         * Returns a new, unstarted client.
          *
-         * @throws IllegalArgumentException if the address is of another form
+         * @throws IllegalArgumentException if the address is invalid
          */
         public SidecarClient build() {
             return new SidecarClient(this);

@@ -20,13 +20,13 @@ import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.io.Content;
 
 /**
- * One {@code POST} with a body that is written piece by piece. Any response of the sidecar ends it, even before the end of the body.
+ * A {@code POST} request with a streaming body. Any response terminates the request, even before the body is complete.
  *
- * <p>Written by one thread.
+ * <p>Only one thread may write.
  */
 final class SidecarPost extends BufferingResponseListener implements AutoCloseable {
     private static final int MAX_RESPONSE_BYTES = 4 << 10;
-    /** The JDK copies a heap buffer to a direct one of the same size for every write, so writes are kept small. */
+    /** Writes are kept small because the JDK copies each heap buffer into a direct buffer of the same size. */
     private static final int WRITE_BYTES = 64 << 10;
 
     private static final String CONTENT_TYPE = "application/octet-stream";
@@ -43,28 +43,31 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
         this(http, path, cause -> {});
     }
 
-    /** @param ended called when the post has ended, perhaps several times, on a thread that must not be blocked */
+    /** @param onTerminated called, possibly more than once, when the request terminates; must not block */
     SidecarPost(SidecarHttp http, String path, Consumer<Throwable> ended) {
         super(MAX_RESPONSE_BYTES);
         this.request = http.request(HttpMethod.POST, path).body(body);
         this.ended = ended;
     }
 
-    /** Sends the headers. */
+    /** Sends the request headers. */
     void open() {
         request.send(this);
     }
 
     /**
-     * Writes bytes, which may be used again afterwards.
+     * Writes bytes to the body. The buffer may be reused once this method returns.
      *
-     * @throws IOException if the post has ended
+     * @throws IOException if the request has terminated
      */
     void write(ByteBuffer bytes) throws IOException {
         Content.Sink.write(body, false, bytes);
     }
 
-    /** Writes a frame of any size without copying its message. Returns false if the post has ended; its outcome says why. */
+    /**
+     * Writes a frame of any size without copying its message. Returns false if the request has terminated; {@link
+     * #outcome} then provides the cause.
+     */
     boolean tryWrite(Envelope envelope) {
         OutputStream pieces = new OutputStream() {
             @Override
@@ -92,7 +95,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
         }
     }
 
-    /** Ends the body. */
+    /** Completes the request body. */
     void end() {
         body.close();
     }
@@ -100,7 +103,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     /**
      * Waits for the response.
      *
-     * @throws IOException if the post ends without one
+     * @throws IOException if the request fails without a response
      */
     Outcome outcome() throws IOException, InterruptedException {
         try {
@@ -132,16 +135,16 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
 
     private void ended(Throwable why) {
         ended.accept(why);
-        // This also ends a write that is under way.
+        // Aborting also unblocks any write in progress.
         request.abort(why);
     }
 
-    /** Ends the post, its body cut off; does nothing if it has ended. */
+    /** Aborts the request without completing the body. Does nothing if the request has already terminated. */
     void hangUp() {
         request.abort(new IOException("it is being closed"));
     }
 
-    /** Ends the connection. */
+    /** Closes the connection. */
     @Override
     public void close() {
         hangUp();

@@ -21,34 +21,32 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sends and reads separate snapshot data, at {@code /v1/snapshots}. Thread-safe.
- */
+/** Uploads and downloads separate snapshot data through {@code /v1/snapshots}. Thread-safe. */
 final class SidecarSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarSnapshots.class);
 
     private static final String PATH = "/v1/snapshots";
     private static final int READ_BYTES = 64 << 10;
 
-    /** Enough to keep the sidecar busy, which sends 4 at a time to a peer, and far below its limit of connections. */
+    /** Above the sidecar's default of 4 concurrent transfers per peer, and well below its connection limit. */
     private static final int MAX_POSTS_TO_PEER = 8;
 
     private final SidecarHttp http;
 
-    /** For each peer, so that a slow one delays no other. */
+    /** Upload permits per peer, so that a slow peer does not delay the others. */
     private final Map<MemberId, Semaphore> posts = new ConcurrentHashMap<>();
 
     SidecarSnapshots(SidecarHttp http) {
         this.http = http;
     }
 
-    /** As {@link SidecarClient#sendSnapshot}. */
+    /** Implements {@link SidecarClient#sendSnapshot}. */
     void send(Envelope snapshot, InputStream snapshotData, PendingSnapshots pending)
             throws IOException, InterruptedException {
         send(PATH, snapshot, snapshotData, pending);
     }
 
-    /** As {@link SidecarClient#sendSnapshotFile}. */
+    /** Implements {@link SidecarClient#sendSnapshotFile}. */
     void sendFile(Envelope snapshot, String name, PendingSnapshots pending) throws IOException, InterruptedException {
         send(
                 PATH + "?file=" + URLEncoder.encode(name, StandardCharsets.UTF_8),
@@ -57,7 +55,7 @@ final class SidecarSnapshots {
                 pending);
     }
 
-    /** As {@link SidecarClient#setSnapshotRate}. */
+    /** Implements {@link SidecarClient#setSnapshotRate}. */
     void setRate(long bytesPerSecond) throws IOException, InterruptedException {
         http.put("/v1/snapshot-rate", "{\"bytesPerSecond\":" + bytesPerSecond + "}");
     }
@@ -91,7 +89,7 @@ final class SidecarSnapshots {
         turns.acquire();
         try {
             SidecarPost.Outcome response = post(path, snapshot, snapshotData);
-            // Only the name of a file can be posted again. The pause is the sidecar's Retry-After.
+            // Only file uploads can be retried, because a stream cannot be replayed. The delay matches Retry-After.
             while (response.status() == HttpStatus.SERVICE_UNAVAILABLE_503 && !path.equals(PATH)) {
                 TimeUnit.SECONDS.sleep(1);
                 response = post(path, snapshot, snapshotData);
@@ -109,14 +107,14 @@ final class SidecarSnapshots {
             if (post.tryWrite(snapshot) && write(snapshotData, post)) {
                 post.end();
             } else {
-                // Either there is a response, or none will come.
+                // Abort so that outcome() fails instead of blocking if there is no response.
                 post.hangUp();
             }
             return post.outcome();
         }
     }
 
-    /** False if the post has ended. */
+    /** Copies the data to the request body. Returns false if the request has terminated. */
     private static boolean write(InputStream snapshotData, SidecarPost post) throws IOException {
         byte[] bytes = new byte[READ_BYTES];
         for (int read = snapshotData.read(bytes); read >= 0; read = snapshotData.read(bytes)) {
@@ -132,17 +130,17 @@ final class SidecarSnapshots {
             post.write(bytes);
             return true;
         } catch (IOException ended) {
-            // The response says why.
+            // The caller obtains the cause from outcome().
             return false;
         }
     }
 
-    /** As {@link SidecarClient#readSnapshot}. */
+    /** Implements {@link SidecarClient#readSnapshot}. */
     InputStream read(long group, long term, long index) throws IOException, InterruptedException {
         return http.get(path(group, term, index), Map.of());
     }
 
-    /** As {@link SidecarClient#deleteSnapshot}. */
+    /** Implements {@link SidecarClient#deleteSnapshot}. */
     boolean delete(long group, long term, long index) throws IOException, InterruptedException {
         ContentResponse response = http.ask(HttpMethod.DELETE, path(group, term, index));
         return switch (response.getStatus()) {
@@ -152,7 +150,7 @@ final class SidecarSnapshots {
         };
     }
 
-    /** Deletes the data of a snapshot that the node cannot handle. */
+    /** Drops a snapshot and deletes its separate data. Used when no handler is configured. */
     void discard(Envelope snapshot, long dataBytes) {
         SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
         LOG.error(

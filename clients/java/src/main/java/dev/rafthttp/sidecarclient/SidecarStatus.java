@@ -11,12 +11,12 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The part of a sidecar's status that a node needs.
+ * The subset of the sidecar's status that is relevant to a node.
  *
- * @param member the member that the sidecar belongs to
- * @param cluster the cluster of that member
- * @param peers its configured peers
- * @param active the peers that it reaches now
+ * @param member the sidecar's member ID
+ * @param cluster the sidecar's cluster ID
+ * @param peers the configured peers
+ * @param active the peers that are currently reachable
  */
 public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> peers, Set<MemberId> active) {
 
@@ -26,9 +26,9 @@ public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> pe
     }
 
     /**
-     * Reads what {@code GET /v1/status} returns.
+     * Parses a {@code GET /v1/status} response.
      *
-     * @throws IOException if it is not such a status
+     * @throws IOException if the response is malformed
      */
     static SidecarStatus parse(String json) throws IOException {
         try {

@@ -11,21 +11,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * How far a snapshot with data has come, as the sidecar's events {@code snapshot-progress} and {@code
- * snapshot-receiving} tell.
+ * The progress of a snapshot transfer, from a {@code snapshot-progress} or {@code snapshot-receiving} event.
  *
- * @param outbound whether this member sends it
- * @param peer the other end
- * @param group unsigned, or {@link Envelope#NO_GROUP}
- * @param id {@code PEER-TERM-INDEX}, or {@code PEER-GROUP-TERM-INDEX}
- * @param state {@code queued}, {@code resuming}, {@code transferring} or {@code completing}; at the end of an outbound
- *     one, {@code finished} or {@code failed}
- * @param bytes how many the receiver has
- * @param totalBytes empty while the size is unknown
- * @param bytesPerSecond over the last seconds
- * @param remaining the estimated time until the end; empty if it is unknown
- * @param retries how often the transfer was interrupted and went on, by reason
- * @param error why it has failed, or else the cause of the last retry
+ * @param outbound whether the local member is the sender
+ * @param peer the remote member
+ * @param group the unsigned group ID, or {@link Envelope#NO_GROUP}
+ * @param id the transfer ID: {@code PEER-TERM-INDEX} or {@code PEER-GROUP-TERM-INDEX}
+ * @param state {@code queued}, {@code resuming}, {@code transferring} or {@code completing}. The last event of an
+ *     outbound transfer is {@code finished} or {@code failed}
+ * @param bytes the number of bytes received so far
+ * @param totalBytes the total size, if known
+ * @param bytesPerSecond the transfer rate over the last few seconds
+ * @param remaining the estimated time remaining, if known
+ * @param retries the number of retries, keyed by reason
+ * @param error the error that failed the transfer or caused the last retry
  */
 public record SnapshotEvent(
         boolean outbound,

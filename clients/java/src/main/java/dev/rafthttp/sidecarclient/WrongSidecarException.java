@@ -1,6 +1,6 @@
 package dev.rafthttp.sidecarclient;
 
-/** The sidecar belongs to another member than this node, so nothing may be sent through it. */
+/** Thrown when the sidecar's member or cluster ID differs from the node's. No messages may be sent through it. */
 public final class WrongSidecarException extends Exception {
 
     WrongSidecarException(String message) {

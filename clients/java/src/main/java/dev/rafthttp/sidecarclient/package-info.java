@@ -1,7 +1,7 @@
 /**
- * The node side of a sidecar, for a Raft node in Java: {@link dev.rafthttp.sidecarclient.SidecarClient}.
+ * The Java client for the rafthttp sidecar. Start with {@link dev.rafthttp.sidecarclient.SidecarClient}.
  *
- * <p>The sidecar carries the node's messages to its peers, so that the node has no transport of its own in its process.
+ * <p>The sidecar forwards the node's messages to its peers, so the node needs no in-process transport.
  */
 @NullMarked
 package dev.rafthttp.sidecarclient;

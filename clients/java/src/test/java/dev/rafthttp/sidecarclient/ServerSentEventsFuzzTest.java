@@ -15,11 +15,11 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ArgumentsSource;
 
-/** Gives any stream to what reads events, and compares it with the steps of the HTML standard, done block by block. */
+/** Compares the event parser with a block-by-block reference implementation of the HTML standard on arbitrary input. */
 public class ServerSentEventsFuzzTest {
     private static final int ALLOCATED_PER_BYTE = 1_000;
 
-    /** Jazzer's entry. */
+    /** The Jazzer entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         Cost.check(input, ALLOCATED_PER_BYTE, ServerSentEventsFuzzTest::check);
     }
@@ -46,7 +46,7 @@ public class ServerSentEventsFuzzTest {
     private static List<Event> expected(String stream) {
         List<Event> events = new ArrayList<>();
         String[] blocks = stream.replace("\r\n", "\n").replace('\r', '\n').split("(?<=\n)\n|^\n", -1);
-        // What stands behind the last empty line is cut off.
+        // Skip the incomplete block after the last blank line.
         for (int i = 0; i < blocks.length - 1; i++) {
             event(blocks[i]).ifPresent(events::add);
         }
@@ -65,7 +65,7 @@ public class ServerSentEventsFuzzTest {
                 case "event" -> name = value;
                 case "data" -> data.add(value);
                 default -> {
-                    // A comment, or a field that is not ours.
+                    // Ignore comments and unknown fields.
                 }
             }
         }

@@ -108,7 +108,7 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
-        // The headers of a post may still be on its way.
+        // The POST's headers may still be in flight.
         await().atMost(LIMIT)
                 .untilAsserted(() -> assertThat(sidecar.authorizations)
                         .hasSizeGreaterThanOrEqualTo(6)
@@ -175,7 +175,7 @@ class SidecarClientTest {
         await().atMost(LIMIT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
 
         raft.leader.complete(null);
-        // Reports and backlogs share a thread, so this report follows a stale proposal.
+        // Reports and backlogs share a thread, so a stale proposal would be delivered before this report.
         sidecar.events.get(1).write("event: unreachable\ndata: {\"peer\":\"b\"}\n\n");
 
         await().atMost(LIMIT).until(() -> !raft.reports.isEmpty());
@@ -513,7 +513,7 @@ class SidecarClientTest {
                 .build();
     }
 
-    /** The client's own, by their names. */
+    /** Returns the names of the client's threads. */
     private List<String> threads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .map(Thread::getName)
@@ -538,7 +538,7 @@ class SidecarClientTest {
                 .refused(refused::add)
                 .draining(() -> raft.reports.add("draining"))
                 .build();
-        // Before the sidecar.
+        // Close the client before the sidecar.
         running.add(0, client);
         return client;
     }
@@ -586,7 +586,7 @@ class SidecarClientTest {
         return bytes.toByteArray();
     }
 
-    /** Keeps what it is told. */
+    /** Records the messages and reports that it receives. */
     private static final class Raft implements RaftCallback {
         private final CompletableFuture<Void> leader = new CompletableFuture<>();
         private final Queue<Message> messages = new ConcurrentLinkedQueue<>();

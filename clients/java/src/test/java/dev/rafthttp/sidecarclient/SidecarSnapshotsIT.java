@@ -126,7 +126,7 @@ class SidecarSnapshotsIT {
         assertThat(raft.snapshots()).hasSize(1);
     }
 
-    /** A body as the sidecar saw it; empty, if it was cut off. */
+    /** Returns the next request body that the sidecar received, or empty if it was truncated. */
     private Optional<byte[]> taken() throws InterruptedException {
         return Optional.ofNullable(sidecar.snapshots.poll(30, TimeUnit.SECONDS)).orElseThrow();
     }

@@ -11,12 +11,12 @@ import org.eclipse.jetty.io.ClientConnector;
 import org.eclipse.jetty.io.SelectorManager;
 
 /**
- * Jetty's connector between a node and its sidecar, which redial each other on one machine. While nobody listens, the
- * system sooner or later picks the dialled port as the source port, and TCP connects the socket to itself (RFC 9293,
- * 3.5). This connector resets such a connection, so that the port's owner can start again.
+ * A Jetty connector that rejects TCP self-connections. When a local port without a listener is redialed repeatedly, the
+ * kernel eventually picks it as the source port and the socket connects to itself (RFC 9293, section 3.5). Resetting
+ * such a connection frees the port so that its owner can restart.
  */
 public final class LocalConnector extends ClientConnector {
-    /** @param trusted the CAs of {@code https} servers; empty for those that the JVM trusts */
+    /** @param trusted the CAs for {@code https} servers; empty to use the JVM's trust store */
     public LocalConnector(Optional<TrustedCa> trusted) {
         trusted.map(TrustedCa::newSslContextFactory).ifPresent(this::setSslContextFactory);
     }

@@ -20,22 +20,23 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the {@link NodeFrames} of one body, which may be split at any byte. Memory grows with the bytes that arrive,
- * not with the length that a frame announces. A frame whose message is unusable is skipped and reported to the sink.
+ * Incrementally decodes {@link NodeFrames} from a body that may be split at any byte. Memory use grows with the bytes
+ * received rather than with the declared frame length. Frames with invalid messages are skipped and reported to the
+ * sink.
  *
- * <p>One thread at a time decodes; any thread may close the decoder.
+ * <p>Only one thread may decode at a time; any thread may close the decoder.
  */
 public final class NodeFrameDecoder implements AutoCloseable {
-    /** The initial size of a message's array: about one read. */
+    /** The initial capacity of the message buffer, about the size of one read. */
     private static final int FIRST_BYTES = 64 << 10;
 
-    /** A message up to this size cannot expand much, so its decoded size is not estimated. */
+    /** Messages up to this size cannot expand much when decoded, so their decoded size is not estimated. */
     private static final int SMALL_BYTES = 256;
 
-    /** Enough for the type, the addressee and the sender, which protobuf encoders write first. */
+    /** Enough for the type, recipient and sender fields, which protobuf encoders write first. */
     private static final int OUTLINE_BYTES = 64;
 
-    /** A larger length means that the body does not consist of frames. Any text starts with such a length. */
+    /** A larger length indicates an unframed body. Any ASCII text parses as such a length. */
     private static final long MAX_FRAME_BYTES = 1L << 40;
 
     private static final byte[] NONE = {};
@@ -43,29 +44,29 @@ public final class NodeFrameDecoder implements AutoCloseable {
 
     /** Receives the decoded frames. */
     public interface Sink {
-        /** Receives a message of no group. Returns whether to continue with the next frame. */
+        /** Receives an ungrouped message. Returns whether to continue with the next frame. */
         boolean message(Message message, int frameBytes);
 
         /** Receives a message with an envelope prefix. Returns whether to continue with the next frame. */
         boolean envelope(Envelope envelope, int frameBytes);
 
-        /** Announces that the next message is a MsgSnap with this many bytes of separate data. */
+        /** Signals that the next message is a MsgSnap with the given amount of separate data. */
         default void separateData(long bytes) {}
 
-        /** Reports that the node has dropped messages that it received from a group at a member. */
+        /** Reports that the node dropped a group's incoming messages from a member. */
         default void overflow(long group, MemberId member) {}
 
         /**
-         * Offers a frame above {@link NodeFrames#LARGE_BYTES} before it is collected in memory.
+         * Lets the sink redirect a frame larger than {@link NodeFrames#LARGE_BYTES} before it is buffered.
          *
-         * @return the destination of the encoded message, or null to decode it as usual
+         * @return the destination for the encoded message, or null to decode it normally
          */
         default @Nullable Diversion divert(Outline frame) {
             return null;
         }
 
         /**
-         * Reports a frame that is skipped. By default the cause is thrown, which ends the decoding.
+         * Reports a skipped frame. The default implementation throws the cause, which aborts decoding.
          *
          * @param cause a {@link FrameTooLargeException}, {@link MemoryLimitException} or {@link CorruptFrameException}
          */
@@ -75,37 +76,37 @@ public final class NodeFrameDecoder implements AutoCloseable {
     }
 
     /**
-     * What is known about a frame without decoding all of it.
+     * A frame's metadata, available before the frame is fully decoded.
      *
      * @param offset the position of the frame in the body
-     * @param member from the envelope prefix, or 0
-     * @param message the leading scalar fields of the message, such as type and addressee
+     * @param member the member ID from the envelope prefix, or 0
+     * @param message the message's leading scalar fields, such as its type and recipient
      * @param bytes the size of the encoded message
      */
     public record Outline(long offset, long group, long member, Message message, long bytes) {}
 
-    /** Receives an encoded message in pieces. */
+    /** Receives an encoded message in chunks. */
     public interface Diversion {
-        /** Receives the next piece. Must not retain the buffer. */
+        /** Receives the next chunk. Must not retain the buffer. */
         void write(ByteBuffer bytes);
 
-        /** Called after the last piece. */
+        /** Called after the last chunk. */
         default void end() {}
     }
 
-    /** Accounts for the heap that one decoder uses. */
+    /** Tracks and limits a decoder's heap usage. */
     public interface Memory {
-        /** Allows any use. */
+        /** Imposes no limit. */
         Memory UNLIMITED = bytes -> {};
 
         /**
-         * Called before the use changes to this many bytes.
+         * Called before the decoder's usage changes to the given number of bytes.
          *
          * @throws MemoryLimitException to reject the current frame
          */
         void use(long bytes);
 
-        /** Releases everything, including later use. Called by any thread. */
+        /** Releases all current and future reservations. May be called from any thread. */
         default void close() {}
     }
 
@@ -118,7 +119,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
         /** The first bytes of a large message. */
         OUTLINE,
         MESSAGE,
-        /** The rest of a message that is diverted or skipped. */
+        /** The remainder of a diverted or skipped message. */
         DIVERTED
     }
 
@@ -133,7 +134,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
     private long member;
     private long length;
 
-    // The received part of the next field.
+    // The number of bytes received for the current field.
     private long collected;
     private long number;
     private byte[] body = NONE;
@@ -144,15 +145,17 @@ public final class NodeFrameDecoder implements AutoCloseable {
         this(HeapLimits.OF_JVM.messageBytes(), memory);
     }
 
-    /** Creates a decoder for messages of up to {@code maxBytes}, which may take twice as much when decoded. */
+    /**
+     * Creates a decoder for messages of up to {@code maxBytes}. A decoded message may use up to twice that much heap.
+     */
     public NodeFrameDecoder(int maxBytes, Memory memory) {
         this.maxBytes = maxBytes;
         this.memory = memory;
     }
 
     /**
-     * Consumes bytes, up to their end or to the end of a frame at which the sink stops. Does not retain the buffer.
-     * After an exception the decoder must not be used again.
+     * Consumes input until the buffer is empty or the sink requests a stop. Does not retain the buffer. The decoder
+     * must not be used after an exception.
      *
      * @throws FrameTooLargeException if a length exceeds 1 TiB
      */
@@ -333,22 +336,22 @@ public final class NodeFrameDecoder implements AutoCloseable {
                 scalars = Message.parser().parseFrom(body, 0, in.getTotalBytesRead());
             }
         } catch (IOException truncated) {
-            // The outline ends at the last complete field.
+            // Use the fields that were parsed before the truncation.
         }
         return new Outline(frameStart, group, member, scalars, length);
     }
 
     /**
-     * Returns how many bytes from earlier calls the next call would parse. A message is parsed when its last byte
-     * arrives, so one byte can trigger megabytes of work.
+     * Returns how many already buffered bytes the next call to {@link #decode} would parse. A message is parsed when
+     * its last byte arrives, so one byte can trigger megabytes of work.
      *
-     * @param arriving the size of the next call's input
+     * @param arriving the size of the next input in bytes
      */
     public int dueBytes(int arriving) {
         return next == Field.MESSAGE && arriving >= length - collected ? (int) collected : 0;
     }
 
-    /** Returns whether the body may end here. */
+    /** Returns whether the decoder is between frames. */
     public boolean isAtFrameBoundary() {
         return offset == frameStart;
     }

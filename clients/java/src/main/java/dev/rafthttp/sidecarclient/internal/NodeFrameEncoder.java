@@ -8,30 +8,30 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a batch of {@link NodeFrames} for writing. Its user adds messages, writes the buffers of {@link #next} until
- * there is none, and calls {@link #clear}. Not thread-safe.
+ * Encodes a batch of {@link NodeFrames}. Callers add messages, write each buffer from {@link #next} until it returns
+ * null, and then call {@link #clear}. Not thread-safe.
  */
 public final class NodeFrameEncoder {
-    /** The JDK copies a heap buffer to a direct one of the same size for every write, so writes are kept small. */
+    /** Writes are kept small because the JDK copies each heap buffer into a direct buffer of the same size. */
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** Used for every batch; most need no other buffer. */
+    /** Reused across batches. Most batches fit in this buffer. */
     private final ByteBuffer first = ByteBuffer.allocate(BUFFER_BYTES);
 
     private final Deque<ByteBuffer> buffers = new ArrayDeque<>();
 
-    /** How many bytes of the head of {@link #buffers} have been returned. */
+    /** The number of bytes already returned from the first buffer in {@link #buffers}. */
     private int returned;
 
     /** Creates an empty batch. */
     public NodeFrameEncoder() {}
 
-    /** Appends a message of no group. */
+    /** Appends an ungrouped message. */
     public void add(Message message) {
         add(Envelope.NO_GROUP, 0, message);
     }
 
-    /** Appends a message, with a header if it belongs to a group. */
+    /** Appends a message, with an envelope prefix if it belongs to a group. */
     public void add(Envelope envelope) {
         add(envelope.group(), envelope.peer().value(), envelope.message());
     }
@@ -47,7 +47,10 @@ public final class NodeFrameEncoder {
         NodeFrames.put(group, member, message, buffers.getLast());
     }
 
-    /** The next bytes to write, at most 64 KiB and valid until {@link #clear}; null after the last. */
+    /**
+     * Returns the next buffer to write, or null if none remain. It contains at most 64 KiB and is valid until {@link
+     * #clear}.
+     */
     public @Nullable ByteBuffer next() {
         for (ByteBuffer head = buffers.peek(); head != null; head = buffers.peek()) {
             int length = Math.min(head.position() - returned, BUFFER_BYTES);
@@ -61,7 +64,7 @@ public final class NodeFrameEncoder {
         return null;
     }
 
-    /** Begins a new batch. No write of the last one may still be in progress. */
+    /** Starts a new batch. All writes from the previous batch must have completed. */
     public void clear() {
         buffers.clear();
         first.clear();

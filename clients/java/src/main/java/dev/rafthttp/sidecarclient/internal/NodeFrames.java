@@ -10,17 +10,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 
 /**
- * The frames between a node and its sidecar: a big-endian u64 length and a message, optionally after prefixes. Each
+ * The frame format between a node and its sidecar: optional prefixes, a big-endian u64 length, and a message. Each
  * prefix starts with eight ASCII characters, which cannot be mistaken for a length.
  *
  * <pre>
  * "SEPARATE" u64 size               the MsgSnap has separate data; sidecar to node, before any other prefix
  * "ENVELOPE" u64 group, u64 member  the message belongs to a group
- * "OVERFLOW" u64 group, u64 member  a frame of its own: the node dropped received messages; node to sidecar
+ * "OVERFLOW" u64 group, u64 member  standalone frame: the node dropped received messages; node to sidecar
  * </pre>
  */
 public final class NodeFrames {
-    /** A larger MsgSnap is sent as an upload, and should not share a request with heartbeats. */
+    /** A larger MsgSnap is sent as an upload and should not share a request with heartbeats. */
     public static final int LARGE_BYTES = 512 << 10;
 
     static final long ENVELOPE = marker("ENVELOPE");
@@ -39,7 +39,7 @@ public final class NodeFrames {
         return value == ENVELOPE || value == SEPARATE || value == OVERFLOW;
     }
 
-    /** Returns the frame that reports dropped messages of a group to the member that sent them. */
+    /** Returns a frame that notifies a member that its messages for a group were dropped. */
     public static ByteBuffer overflow(long group, MemberId member) {
         return ByteBuffer.allocate(HEADER_BYTES)
                 .putLong(OVERFLOW)
@@ -48,7 +48,7 @@ public final class NodeFrames {
                 .flip();
     }
 
-    /** Returns the prefix of a MsgSnap that has this many bytes of separate data. */
+    /** Returns the prefix for a MsgSnap with the given amount of separate data. */
     public static ByteBuffer separateData(long bytes) {
         return ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(SEPARATE)
@@ -56,7 +56,7 @@ public final class NodeFrames {
                 .flip();
     }
 
-    /** Returns the part of a frame that precedes an encoded message of this length. */
+    /** Returns the frame header for an encoded message of the given length. */
     public static ByteBuffer header(long group, MemberId member, long length) {
         ByteBuffer header = ByteBuffer.allocate(overhead(group));
         putHeader(group, member.value(), length, header);
@@ -70,17 +70,17 @@ public final class NodeFrames {
         out.putLong(length);
     }
 
-    /** The bytes of a frame, without those of its message. */
+    /** Returns the size of a frame's header in bytes. */
     public static int overhead(long group) {
         return Long.BYTES + (group == Envelope.NO_GROUP ? 0 : HEADER_BYTES);
     }
 
-    /** The bytes of a frame. */
+    /** Returns the total size of a frame in bytes. */
     public static int size(Envelope envelope) {
         return overhead(envelope.group()) + envelope.message().getSerializedSize();
     }
 
-    /** The frames of some messages, in one array. */
+    /** Encodes the messages as consecutive frames. */
     public static byte[] toBytes(Collection<Envelope> envelopes) {
         ByteBuffer frames = ByteBuffer.allocate(
                 Math.toIntExact(envelopes.stream().mapToLong(NodeFrames::size).sum()));
@@ -88,7 +88,7 @@ public final class NodeFrames {
         return frames.array();
     }
 
-    /** Appends a frame to a heap buffer that has room for it. A message of no group has no header. */
+    /** Appends a frame to a heap buffer, which must have enough space. Ungrouped messages have no envelope prefix. */
     static void put(long group, long member, Message message, ByteBuffer out) {
         int size = message.getSerializedSize();
         putHeader(group, member, size, out);
@@ -101,9 +101,9 @@ public final class NodeFrames {
     }
 
     /**
-     * The member that a node has addressed; 0 if there is none.
+     * Returns the recipient's member ID, or 0 if none is specified.
      *
-     * @param member 0 for the message's {@code to}. Outside of a group it is not used
+     * @param member the envelope's member ID, or 0 to use the message's {@code to}. Ignored for ungrouped messages
      */
     public static long addressee(long group, long member, Message message) {
         return group == Envelope.NO_GROUP || member == 0 ? message.getTo() : member;

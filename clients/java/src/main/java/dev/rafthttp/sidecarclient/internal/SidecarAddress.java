@@ -6,23 +6,23 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Where a sidecar listens to its node: {@code http(s)://HOST:PORT}, or a Unix socket's {@code unix:/PATH}. */
+/** Parses sidecar addresses of the form {@code http(s)://HOST:PORT} or {@code unix:/PATH}. */
 public final class SidecarAddress {
-    /** The scheme of a Unix socket's address. */
+    /** The URI scheme for Unix sockets. */
     public static final String UNIX = "unix";
 
-    /** The longest path of a Unix socket that Java takes everywhere: two bytes less than the 104 of macOS. */
+    /** The longest Unix socket path that Java accepts on all platforms: two bytes below the macOS limit of 104. */
     public static final int MAX_UNIX_PATH_BYTES = 102;
 
-    /** The form of a Unix socket's address, for messages. */
+    /** The Unix socket address syntax, for use in error messages. */
     public static final String EXPECTED_UNIX = "unix:/PATH of at most " + MAX_UNIX_PATH_BYTES + " bytes";
 
     private SidecarAddress() {}
 
     /**
-     * Reads the address of a Unix socket.
+     * Parses a Unix socket address.
      *
-     * @throws IllegalArgumentException if it is not {@code unix:/PATH}, or the path is longer than Java takes
+     * @throws IllegalArgumentException if the address is not {@code unix:/PATH} or the path is too long
      */
     public static URI unix(String text) {
         URI url = URI.create(text);
@@ -37,7 +37,7 @@ public final class SidecarAddress {
         return url;
     }
 
-    /** The Unix socket that an address names; empty if it names a host. */
+    /** Returns the socket path of a Unix socket address, or empty for any other address. */
     static Optional<Path> socket(URI address) {
         return UNIX.equals(address.getScheme())
                 ? Optional.of(Path.of(unix(address.toString()).getPath()))
@@ -45,9 +45,9 @@ public final class SidecarAddress {
     }
 
     /**
-     * The host and port that an address names.
+     * Returns the host and port of an HTTP address.
      *
-     * @throws IllegalArgumentException if it is not {@code http(s)://HOST:PORT}
+     * @throws IllegalArgumentException if the address is not {@code http(s)://HOST:PORT}
      */
     static UrlHost host(URI address) {
         String expected = "\"" + address + "\": expected http(s)://HOST:PORT or " + EXPECTED_UNIX;

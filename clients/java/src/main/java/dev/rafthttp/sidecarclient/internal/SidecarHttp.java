@@ -32,22 +32,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends HTTP requests to one sidecar or relay, over TCP or a Unix socket. Use it for requests that
- * {@code SidecarClient} does not make.
+ * An HTTP client for one sidecar or relay, over TCP or a Unix socket.
  *
- * <p>Started and closed once, by one thread; the rest is thread-safe. At most eight threads, daemons, carry the
- * requests.
+ * <p>One thread calls {@link #start} and {@link #close}, once each; the other methods are thread-safe. The client uses
+ * at most eight daemon threads.
  */
 public final class SidecarHttp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarHttp.class);
 
-    /** The sidecar is on the same machine, and responds much sooner if it responds at all. */
+    /** Generous for a sidecar on the same machine. */
     private static final long RESPONSE_SECONDS = 5;
 
-    /** A selector, and a few threads that read the connections. */
+    /** One selector thread and a few I/O threads. */
     private static final int THREADS = 8;
 
-    /** A heartbeat cannot overtake entries in a socket's buffers, which Linux would grow to megabytes. */
+    /** Linux would grow socket buffers to several megabytes, and heartbeats cannot overtake buffered entries. */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
     private static final int MAX_REFUSAL_BYTES = 4 << 10;
@@ -58,12 +57,12 @@ public final class SidecarHttp implements AutoCloseable {
     private final HttpClient http;
 
     /**
-     * Prepares a client; nothing is connected yet.
+     * Creates an unstarted client.
      *
      * @param sidecar {@code http(s)://HOST:PORT} or {@code unix:/PATH}
-     * @param token asked for the bearer token at every request, if there is one
-     * @param trusted who must have issued the certificate at an {@code https} URL; empty: a CA that the JVM trusts
-     * @throws IllegalArgumentException if {@code sidecar} is of another form
+     * @param token supplies the bearer token for each request, if one is required
+     * @param trusted the CAs for an {@code https} URL; empty to use the JVM's trust store
+     * @throws IllegalArgumentException if {@code sidecar} is invalid
      */
     public SidecarHttp(URI sidecar, Optional<? extends Supplier<String>> token, Optional<TrustedCa> trusted) {
         this.sidecar = sidecar;
@@ -85,11 +84,11 @@ public final class SidecarHttp implements AutoCloseable {
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
         http.setConnectTimeout(TimeUnit.SECONDS.toMillis(RESPONSE_SECONDS));
-        // A long request may be idle for hours.
+        // Streaming requests may be idle for hours.
         http.setIdleTimeout(0);
     }
 
-    /** Starts the threads. */
+    /** Starts the client's threads. */
     public void start() {
         try {
             http.start();
@@ -98,10 +97,10 @@ public final class SidecarHttp implements AutoCloseable {
         }
     }
 
-    /** A request that is not sent yet. */
+    /** Creates a request without sending it. */
     public Request request(HttpMethod method, String path) {
         String scheme = "https".equalsIgnoreCase(sidecar.getScheme()) ? "https" : "http";
-        // The host is not in the URL, because Jetty's client would reject names with an underscore, as containers have.
+        // Set the host separately, because Jetty rejects URLs with underscores, which are common in container names.
         Request request =
                 address.apply(http.newRequest(scheme + "://localhost" + path)).method(method);
         token.ifPresent(
@@ -110,15 +109,15 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a request without a body, and waits for the whole response, for at most 5 s.
+     * Sends a request without a body and waits up to 5 s for the complete response.
      *
-     * @throws IOException if there is none
+     * @throws IOException if the request fails or times out
      */
     public ContentResponse ask(HttpMethod method, String path) throws IOException, InterruptedException {
         return whole(request(method, path));
     }
 
-    /** As {@link #ask(HttpMethod, String)}, with a JSON body. */
+    /** Sends a request with a JSON body and waits up to 5 s for the complete response. */
     public ContentResponse ask(HttpMethod method, String path, String json) throws IOException, InterruptedException {
         return whole(request(method, path)
                 .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8))));
@@ -135,13 +134,13 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a {@code GET}; returns with the headers of its response, after at most 5 s.
+     * Sends a {@code GET} request and waits up to 5 s for the response headers.
      *
-     * @param path the path, and the query if there is one
-     * @param headers the headers of the request, by name
-     * @return the body, which may last for weeks. Any thread may close it, which ends the connection and a read that
-     *     blocks
-     * @throws IOException if there is no response, or its status is not 200
+     * @param path the path and optional query
+     * @param headers the request headers
+     * @return the response body, which may stream indefinitely. Closing it from any thread closes the connection and
+     *     aborts a blocked read
+     * @throws IOException if the request fails or the status is not 200
      */
     public InputStream get(String path, Map<String, String> headers) throws IOException, InterruptedException {
         Request request = request(HttpMethod.GET, path).headers(fields -> headers.forEach(fields::put));
@@ -158,9 +157,9 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a {@code PUT} with JSON, and waits for the response, for at most 5 s.
+     * Sends a {@code PUT} request with a JSON body and waits up to 5 s for the response.
      *
-     * @throws IOException if there is no response, or its status is not 2xx
+     * @throws IOException if the request fails or the status is not 2xx
      */
     public void put(String path, String json) throws IOException, InterruptedException {
         ContentResponse response = ask(HttpMethod.PUT, path, json);
@@ -188,7 +187,7 @@ public final class SidecarHttp implements AutoCloseable {
         return new IOException("no response within " + RESPONSE_SECONDS + " s", cause);
     }
 
-    /** The exception for a response with an unexpected status. */
+    /** Returns an exception for an unexpected response status. */
     public static IOException refused(int status, String body) {
         return new IOException("it responded with " + status + ": " + body.strip());
     }
@@ -202,13 +201,13 @@ public final class SidecarHttp implements AutoCloseable {
         }
     }
 
-    /** The sidecar's address. */
+    /** Returns the sidecar's address. */
     @Override
     public String toString() {
         return sidecar.toString();
     }
 
-    /** The body of a response. Closing it ends the connection. */
+    /** A response body that closes its connection when closed. */
     private static final class ResponseBody extends FilterInputStream {
         private final Request request;
 
@@ -217,7 +216,6 @@ public final class SidecarHttp implements AutoCloseable {
             this.request = request;
         }
 
-        /** Ends the connection. */
         @Override
         public void close() {
             request.abort(new InterruptedIOException("no more is read"));

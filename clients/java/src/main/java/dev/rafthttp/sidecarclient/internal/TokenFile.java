@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bearer token in a file. The file is read again for every request, so that the token can be renewed while node and
- * sidecar run. The token is never printed. Thread-safe.
+ * Supplies a bearer token from a file. The file is reread for each request, so the token can be rotated without a
+ * restart. The token is never logged. Thread-safe.
  */
 public final class TokenFile implements Supplier<String> {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFile.class);
 
-    /** The limit of all headers of a request. */
+    /** Matches the size limit for a request's headers. */
     private static final int MAX_BYTES = 8 << 10;
 
     private final Path path;
@@ -31,15 +31,15 @@ public final class TokenFile implements Supplier<String> {
     }
 
     /**
-     * Reads the token a first time.
+     * Reads the initial token.
      *
-     * @throws IOException if the file cannot be read, or has no token
+     * @throws IOException if the file cannot be read or contains no valid token
      */
     public static TokenFile read(Path path) throws IOException {
         return new TokenFile(path, tokenIn(path));
     }
 
-    /** The token that the file has now, without the white space around it; the last one if it has none. */
+    /** Returns the file's current token without surrounding whitespace, or the last valid token if reading fails. */
     @Override
     public String get() {
         try {
@@ -78,7 +78,7 @@ public final class TokenFile implements Supplier<String> {
         return token;
     }
 
-    /** Where the token is. */
+    /** Returns the token file's path. */
     public Path path() {
         return path;
     }

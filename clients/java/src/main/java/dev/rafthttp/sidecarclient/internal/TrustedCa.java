@@ -10,7 +10,7 @@ import org.eclipse.jetty.util.IO;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/** A PEM file with the CAs that may issue a server's certificate. Immutable. */
+/** A PEM file of CA certificates for verifying servers. Immutable. */
 public final class TrustedCa {
     private final Path file;
 
@@ -19,21 +19,24 @@ public final class TrustedCa {
     }
 
     /**
-     * Checks that a file holds one or more certificates.
+     * Validates that the file contains at least one certificate.
      *
-     * @throws IOException if the file cannot be read, or holds something else
+     * @throws IOException if the file cannot be read or is invalid
      */
     public static TrustedCa read(Path file) throws IOException {
         TlsContexts.load(PeerTls.trustOnly(file));
         return new TrustedCa(file);
     }
 
-    /** Where the certificates are. */
+    /** Returns the CA file's path. */
     public Path file() {
         return file;
     }
 
-    /** Jetty's TLS for one client. While it runs, new connections follow changes of the file within 2 s. */
+    /**
+     * Creates a TLS context factory for one client. While it is running, file changes apply to new connections within 2
+     * s.
+     */
     SslContextFactory.Client newSslContextFactory() {
         return new SslContextFactory.Client() {
             private @Nullable Closeable watch;

@@ -1,6 +1,6 @@
 /**
- * Both ends of the sidecar's HTTP API: its addresses, credentials and framing, and raw requests. A node needs only
- * {@code SidecarClient}; this package is for tools, and for nodes that receive callbacks.
+ * Addressing, credentials, framing and raw requests for the sidecar's HTTP API, shared by the client, the sidecar and
+ * the command-line tools. Not public API.
  */
 @NullMarked
 package dev.rafthttp.sidecarclient.internal;
