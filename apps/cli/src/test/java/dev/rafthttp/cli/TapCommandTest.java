@@ -225,7 +225,7 @@ class TapCommandTest {
                 "--log-level=error");
 
         assertThat(tap.status().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(1);
-        assertThat(tap.errors()).contains("it responded with 401").contains("Authorization: Bearer");
+        assertThat(tap.errors()).contains("server responded with 401").contains("Authorization: Bearer");
     }
 
     @Test

@@ -89,7 +89,7 @@ class SidecarClientIT extends SidecarFixture {
         assertThat(b.deleteSnapshot(0, 7, 1200)).isFalse();
         assertThatThrownBy(() -> b.readSnapshot(0, 7, 1200))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("it responded with 404")
+                .hasMessageContaining("server responded with 404")
                 .hasMessageContaining("7-1200");
     }
 
@@ -109,8 +109,8 @@ class SidecarClientIT extends SidecarFixture {
             assertThat(received.readAllBytes()).isEqualTo(snapshotData);
         }
         assertThatThrownBy(() -> a.sendSnapshotFile(Envelope.of(snapshot(Sidecars.B)), "../token"))
-                .hasMessageContaining("it responded with 400");
-        assertThatThrownBy(() -> a.setSnapshotRate(1)).hasMessageContaining("it responded with 400");
+                .hasMessageContaining("server responded with 400");
+        assertThatThrownBy(() -> a.setSnapshotRate(1)).hasMessageContaining("server responded with 400");
         assertThat(json(get(nodeA.resolve("/v1/snapshot-rate")))
                         .get("bytesPerSecond")
                         .getAsLong())
@@ -122,7 +122,7 @@ class SidecarClientIT extends SidecarFixture {
         assertThatThrownBy(() -> a.sendSnapshot(
                         Envelope.of(snapshot(MemberId.parse("c"))), new ByteArrayInputStream(snapshotData)))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("it responded with 404")
+                .hasMessageContaining("server responded with 404")
                 .hasMessageContaining("unknown_peer");
         await().untilAsserted(() -> assertThat(raftA.snapshots())
                 .containsExactly(new RecordingCallback.SnapshotReport(MemberId.parse("c"), SnapshotStatus.FAILURE)));

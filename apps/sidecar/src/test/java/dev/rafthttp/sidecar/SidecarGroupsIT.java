@@ -146,7 +146,7 @@ class SidecarGroupsIT extends SidecarFixture {
                 Sidecars.frame(HEARTBEAT.toBuilder().clearTo().build())));
 
         assertThat(response.statusCode()).isEqualTo(200);
-        assertThat(response.body()).contains("offset 40", "no addressee", "\"accepted\": 1");
+        assertThat(response.body()).contains("offset 40", "no recipient", "\"accepted\": 1");
     }
 
     @Test

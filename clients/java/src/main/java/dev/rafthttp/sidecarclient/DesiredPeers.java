@@ -29,7 +29,7 @@ final class DesiredPeers {
     private static final Logger LOG = LoggerFactory.getLogger(DesiredPeers.class);
 
     /** Statuses that indicate an invalid peer set. All other failures are retried. */
-    private static final Set<Integer> INVALID = Set.of(400, 409, 413, 415);
+    private static final Set<Integer> INVALID_SET_STATUSES = Set.of(400, 409, 413, 415);
 
     /** Shorter than an election timeout, because messages to new peers are held until the update succeeds. */
     private static final long RETRY_MILLIS = 250;
@@ -106,14 +106,14 @@ final class DesiredPeers {
             PeerSet set = awaitOtherThan(accepted);
             accepted = null;
             try {
-                ContentResponse response = http.ask(HttpMethod.PUT, "/v1/peers", set.json());
+                ContentResponse response = http.send(HttpMethod.PUT, "/v1/peers", set.json());
                 if (HttpStatus.isSuccess(response.getStatus())) {
                     accept(set).forEach(each -> each.result().complete(null));
                     accepted = set;
                     continue;
                 }
-                IOException failure = SidecarHttp.refused(response.getStatus(), response.getContentAsString());
-                if (!INVALID.contains(response.getStatus())) {
+                IOException failure = SidecarHttp.unexpectedStatus(response.getStatus(), response.getContentAsString());
+                if (!INVALID_SET_STATUSES.contains(response.getStatus())) {
                     throw failure;
                 }
                 LOG.error("failed to update peers: {}", failure.getMessage());

@@ -51,7 +51,7 @@ final class EventReader {
         for (Optional<ServerSentEvents.Event> next = events.next(); next.isPresent(); next = events.next()) {
             ServerSentEvents.Event event = next.get();
             if (event.name().equals("missed")) {
-                throw new IOException("missed events: " + event.data());
+                throw new IOException("missed sidecar events: " + event.data());
             }
             try {
                 handle(event.name(), JsonParser.parseString(event.data()).getAsJsonObject());

@@ -93,7 +93,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
     @Override
     public boolean message(Message message, int frameBytes) {
         if (message.getFrom() == 0) {
-            skip(frameBytes, "it has no sender");
+            skip(frameBytes, "missing sender");
             return true;
         }
         return envelope(new Envelope(new MemberId(message.getFrom()), Envelope.NO_GROUP, message), frameBytes);
@@ -102,7 +102,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
     @Override
     public boolean envelope(Envelope envelope, int frameBytes) {
         if (separateDataBytes.isPresent()) {
-            passSeparateSnapshot(envelope, separateDataBytes.getAsLong());
+            deliverSeparateSnapshot(envelope, separateDataBytes.getAsLong());
             separateDataBytes = OptionalLong.empty();
         } else if (envelope.group() != Envelope.NO_GROUP) {
             groups.dispatch(envelope);
@@ -114,7 +114,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
         return true;
     }
 
-    private void passSeparateSnapshot(Envelope snapshot, long dataBytes) {
+    private void deliverSeparateSnapshot(Envelope snapshot, long dataBytes) {
         try {
             if (isSessionLive.getAsBoolean()) {
                 separateSnapshots.accept(snapshot, dataBytes);
@@ -130,7 +130,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
         } catch (InterruptedException sessionEnded) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException impossible) {
-            throw new AssertionError("process handles every failure", impossible);
+            throw new AssertionError("unexpected failure from process()", impossible);
         }
     }
 
@@ -156,7 +156,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
 
     private void logFailure(MemberId peer, long group, MessageType type, Throwable failure) {
         failureLog.warn(
-                "Raft failed to process {} of group {} from member {}",
+                "Raft failed to process {} for group {} from member {}",
                 type,
                 Long.toUnsignedString(group),
                 peer,
@@ -174,7 +174,7 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
         }
         outbox.sendOverflow(envelope.group(), envelope.peer());
         dropLog.warn(
-                "dropped {} of group {} from member {}: the group's backlog is full",
+                "dropped {} for group {} from member {}: the group's backlog is full",
                 envelope.message().getType(),
                 Long.toUnsignedString(envelope.group()),
                 envelope.peer());

@@ -41,8 +41,8 @@ final class MessageWriter {
             post.write(NodeFrames.overflow(overflow.group(), overflow.member()));
         }
         batch.messages().forEach(frames::add);
-        for (@Nullable ByteBuffer piece = frames.next(); piece != null; piece = frames.next()) {
-            post.write(piece);
+        for (@Nullable ByteBuffer chunk = frames.next(); chunk != null; chunk = frames.next()) {
+            post.write(chunk);
         }
         frames.clear();
     }
@@ -60,12 +60,12 @@ final class MessageWriter {
             if (post.tryWrite(snapshot)) {
                 post.end();
             } else {
-                post.hangUp();
+                post.abort();
             }
             SidecarPost.Outcome response = post.outcome();
             // Once the sidecar has read the snapshot, it reports the result in an event.
             if (messagesRead(response.text()) != 1) {
-                throw SidecarHttp.refused(response.status(), response.text());
+                throw SidecarHttp.unexpectedStatus(response.status(), response.text());
             }
         } catch (IOException failure) {
             snapshotLog.warn("snapshot to peer {} failed: {}", snapshot.peer(), failure.getMessage());
@@ -80,7 +80,7 @@ final class MessageWriter {
                     .filter(counts::has)
                     .mapToLong(name -> counts.get(name).getAsLong())
                     .sum();
-        } catch (RuntimeException notCounts) {
+        } catch (RuntimeException malformed) {
             // The caller logs the response.
             return 0;
         }

@@ -56,7 +56,7 @@ final class Session implements AutoCloseable {
      * @param clock a nanosecond clock such as {@link System#nanoTime}
      */
     record Context(
-            OwnSidecar sidecar,
+            LocalSidecar sidecar,
             DesiredPeers peers,
             Reports reports,
             RaftCallback callback,
@@ -86,7 +86,7 @@ final class Session implements AutoCloseable {
     void connect(Runnable publish) throws IOException, InterruptedException, WrongSidecarException {
         SidecarHttp http = context.sidecar().http();
         context.sidecar().status();
-        ServerSentEvents stream = new ServerSentEvents(own(http.get("/v1/events", Map.of())));
+        ServerSentEvents stream = new ServerSentEvents(register(http.get("/v1/events", Map.of())));
         if (stream.next().filter(first -> first.name().equals("run")).isEmpty()) {
             throw new IOException("the event stream did not start with a run event");
         }
@@ -102,7 +102,7 @@ final class Session implements AutoCloseable {
         startReader("snapshot reader", MessageWriter.PATH + "/snapshots");
 
         MessageWriter writer = new MessageWriter(http, outbox);
-        SidecarPost post = own(new SidecarPost(http, MessageWriter.PATH, this::end));
+        SidecarPost post = register(new SidecarPost(http, MessageWriter.PATH, this::end));
         post.open();
         start("writer", () -> writer.writeMessages(post));
         start("snapshot writer", writer::writeLargeSnapshots);
@@ -110,13 +110,13 @@ final class Session implements AutoCloseable {
     }
 
     private void startReader(String name, String path) throws IOException, InterruptedException {
-        InputStream response = own(context.sidecar().http().get(path, Map.of()));
-        MessageReader reader = own(new MessageReader(
+        InputStream response = register(context.sidecar().http().get(path, Map.of()));
+        MessageReader reader = register(new MessageReader(
                 context.callback(), context.separateSnapshots(), context.executor(), outbox, this::isLive));
         start(name, () -> reader.read(response));
     }
 
-    private <T extends AutoCloseable> T own(T resource) {
+    private <T extends AutoCloseable> T register(T resource) {
         resources.add(resource);
         return resource;
     }
@@ -126,7 +126,7 @@ final class Session implements AutoCloseable {
                 () -> {
                     try {
                         task.run();
-                        end(new EOFException("the sidecar ended its response"));
+                        end(new EOFException("response closed by the sidecar"));
                     } catch (Throwable failure) {
                         end(failure);
                     }

@@ -24,7 +24,7 @@ final class SessionLoop implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
 
     private final Session.Context context;
-    private final Consumer<WrongSidecarException> refused;
+    private final Consumer<WrongSidecarException> onWrongSidecar;
     private final Thread thread;
 
     /** Between sessions, this is a closed session that drops and reports every message. */
@@ -37,9 +37,9 @@ final class SessionLoop implements AutoCloseable {
     private boolean isOutage;
 
     /** @param onWrongSidecar called on the loop thread, which then exits */
-    SessionLoop(Session.Context context, Consumer<WrongSidecarException> refused) {
+    SessionLoop(Session.Context context, Consumer<WrongSidecarException> onWrongSidecar) {
         this.context = context;
-        this.refused = refused;
+        this.onWrongSidecar = onWrongSidecar;
         current = new Session(context);
         current.close();
         thread = new Thread(this::run, "session of sidecar " + context.sidecar());
@@ -74,10 +74,10 @@ final class SessionLoop implements AutoCloseable {
                 Thread.sleep(closed ? 0 : backoffMillis);
                 backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
             }
-        } catch (WrongSidecarException wrong) {
-            refused.accept(wrong);
+        } catch (WrongSidecarException e) {
+            onWrongSidecar.accept(e);
         } catch (InterruptedException closing) {
-            LOG.debug("closed the client of the sidecar at {}", context.sidecar());
+            LOG.debug("closed the client for the sidecar at {}", context.sidecar());
         }
     }
 
@@ -94,7 +94,7 @@ final class SessionLoop implements AutoCloseable {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > MAX_BACKOFF_MILLIS) {
                 backoffMillis = MIN_BACKOFF_MILLIS;
             }
-            logOutage("session with the sidecar at {} ended; reconnecting: {}", cause);
+            logOutage("lost the connection to the sidecar at {}; reconnecting: {}", cause);
         } catch (IOException | RuntimeException failure) {
             if (!isOutage) {
                 logOutage("cannot connect to the sidecar at {}; retrying: {}", failure);
@@ -106,7 +106,7 @@ final class SessionLoop implements AutoCloseable {
         isOutage = true;
         if (!closed) {
             LOG.warn(format, context.sidecar(), describe(cause));
-            LOG.debug("cause of the outage", cause);
+            LOG.debug("sidecar connection failed", cause);
         }
     }
 
@@ -129,7 +129,7 @@ final class SessionLoop implements AutoCloseable {
         try {
             thread.join(CLOSE_TIMEOUT.toMillis());
             if (thread.isAlive()) {
-                LOG.warn("close timed out after {} s", CLOSE_TIMEOUT.toSeconds());
+                LOG.warn("timed out after {} s waiting for the sidecar session to close", CLOSE_TIMEOUT.toSeconds());
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

@@ -44,7 +44,7 @@ public final class SidecarClient implements AutoCloseable {
     /** How long an upload waits for a session. Connecting to a running sidecar is much faster. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(5);
 
-    private final OwnSidecar sidecar;
+    private final LocalSidecar sidecar;
     private final Reports reports;
     private final DesiredPeers peers;
     private final SidecarSnapshots snapshots;
@@ -64,7 +64,7 @@ public final class SidecarClient implements AutoCloseable {
 
     private SidecarClient(Builder builder) {
         SidecarHttp http = new SidecarHttp(builder.address, builder.token, builder.trusted);
-        sidecar = new OwnSidecar(http, builder.member, builder.cluster);
+        sidecar = new LocalSidecar(http, builder.member, builder.cluster);
         reports = new Reports(builder.callback, callbackThread);
         peers = new DesiredPeers(http);
         snapshots = new SidecarSnapshots(http);
@@ -80,7 +80,7 @@ public final class SidecarClient implements AutoCloseable {
                         builder.progress,
                         builder.draining,
                         builder.clock),
-                builder.refused);
+                builder.onWrongSidecar);
     }
 
     /**
@@ -266,8 +266,8 @@ public final class SidecarClient implements AutoCloseable {
         private Optional<SeparateSnapshotHandler> separateSnapshots = Optional.empty();
         private LongSupplier clock = System::nanoTime;
         private Runnable draining = () -> {};
-        private Consumer<WrongSidecarException> refused =
-                cause -> LOG.error("nothing is sent or read: {}", cause.getMessage());
+        private Consumer<WrongSidecarException> onWrongSidecar =
+                cause -> LOG.error("stopped sending and receiving: {}", cause.getMessage());
 
         private Builder(URI address, MemberId member, ClusterId cluster, RaftCallback callback) {
             this.address = address;
@@ -298,7 +298,7 @@ public final class SidecarClient implements AutoCloseable {
             try {
                 return token(TokenFile.read(file));
             } catch (IOException e) {
-                throw new UncheckedIOException("token file " + file + " cannot be used: " + e.getMessage(), e);
+                throw new UncheckedIOException("cannot read token file " + file + ": " + e.getMessage(), e);
             }
         }
 
@@ -309,11 +309,11 @@ public final class SidecarClient implements AutoCloseable {
          * @param caFile a PEM file with one or more certificates
          * @throws UncheckedIOException if the file cannot be read or is invalid
          */
-        public Builder trusting(Path caFile) {
+        public Builder trustedCaFile(Path caFile) {
             try {
                 trusted = Optional.of(TrustedCa.read(caFile));
             } catch (IOException e) {
-                throw new UncheckedIOException(e.getMessage(), e);
+                throw new UncheckedIOException("cannot load the trusted CAs: " + e.getMessage(), e);
             }
             return this;
         }
@@ -322,8 +322,8 @@ public final class SidecarClient implements AutoCloseable {
          * Sets the listener to call if the sidecar belongs to another member. It is called once, on a client thread.
          * The client sends nothing through that sidecar and does not retry. The default listener logs an error.
          */
-        public Builder refused(Consumer<WrongSidecarException> told) {
-            refused = told;
+        public Builder onWrongSidecar(Consumer<WrongSidecarException> listener) {
+            onWrongSidecar = listener;
             return this;
         }
 
@@ -331,8 +331,8 @@ public final class SidecarClient implements AutoCloseable {
          * Sets the listener for snapshot progress. It is called about once per second on the event thread and must not
          * block.
          */
-        public Builder snapshotProgress(Consumer<SnapshotEvent> told) {
-            progress = told;
+        public Builder snapshotProgress(Consumer<SnapshotEvent> listener) {
+            progress = listener;
             return this;
         }
 

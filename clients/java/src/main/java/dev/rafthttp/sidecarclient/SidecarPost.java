@@ -34,7 +34,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     private final AsyncRequestContent body = new AsyncRequestContent(CONTENT_TYPE);
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     private final Request request;
-    private final Consumer<Throwable> ended;
+    private final Consumer<Throwable> onTerminated;
 
     /** The sidecar's response. */
     record Outcome(int status, String text) {}
@@ -44,10 +44,10 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     }
 
     /** @param onTerminated called, possibly more than once, when the request terminates; must not block */
-    SidecarPost(SidecarHttp http, String path, Consumer<Throwable> ended) {
+    SidecarPost(SidecarHttp http, String path, Consumer<Throwable> onTerminated) {
         super(MAX_RESPONSE_BYTES);
         this.request = http.request(HttpMethod.POST, path).body(body);
-        this.ended = ended;
+        this.onTerminated = onTerminated;
     }
 
     /** Sends the request headers. */
@@ -69,7 +69,7 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
      * #outcome} then provides the cause.
      */
     boolean tryWrite(Envelope envelope) {
-        OutputStream pieces = new OutputStream() {
+        OutputStream chunks = new OutputStream() {
             @Override
             public void write(int value) throws IOException {
                 write(new byte[] {(byte) value}, 0, 1);
@@ -86,11 +86,11 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
         try {
             write(NodeFrames.header(
                     envelope.group(), envelope.peer(), envelope.message().getSerializedSize()));
-            CodedOutputStream out = CodedOutputStream.newInstance(pieces, WRITE_BYTES);
+            CodedOutputStream out = CodedOutputStream.newInstance(chunks, WRITE_BYTES);
             envelope.message().writeTo(out);
             out.flush();
             return true;
-        } catch (IOException postEnded) {
+        } catch (IOException terminated) {
             return false;
         }
     }
@@ -116,37 +116,37 @@ final class SidecarPost extends BufferingResponseListener implements AutoCloseab
     @Override
     public void onSuccess(Response response) {
         outcome.complete(new Outcome(response.getStatus(), String.valueOf(getContentAsString())));
-        ended(SidecarHttp.refused(response.getStatus(), String.valueOf(getContentAsString())));
+        terminate(SidecarHttp.unexpectedStatus(response.getStatus(), String.valueOf(getContentAsString())));
     }
 
     @Override
     public void onFailure(Response response, Throwable failure) {
         outcome.completeExceptionally(failure);
-        ended(failure);
+        terminate(failure);
     }
 
     @Override
     public void onComplete(Result result) {
         if (result.isFailed()) {
             outcome.completeExceptionally(result.getFailure());
-            ended(result.getFailure());
+            terminate(result.getFailure());
         }
     }
 
-    private void ended(Throwable why) {
-        ended.accept(why);
+    private void terminate(Throwable cause) {
+        onTerminated.accept(cause);
         // Aborting also unblocks any write in progress.
-        request.abort(why);
+        request.abort(cause);
     }
 
     /** Aborts the request without completing the body. Does nothing if the request has already terminated. */
-    void hangUp() {
-        request.abort(new IOException("it is being closed"));
+    void abort() {
+        request.abort(new IOException("request aborted by the client"));
     }
 
     /** Closes the connection. */
     @Override
     public void close() {
-        hangUp();
+        abort();
     }
 }

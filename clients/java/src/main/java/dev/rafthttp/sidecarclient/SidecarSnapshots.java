@@ -29,7 +29,7 @@ final class SidecarSnapshots {
     private static final int READ_BYTES = 64 << 10;
 
     /** Above the sidecar's default of 4 concurrent transfers per peer, and well below its connection limit. */
-    private static final int MAX_POSTS_TO_PEER = 8;
+    private static final int MAX_UPLOADS_PER_PEER = 8;
 
     private final SidecarHttp http;
 
@@ -64,17 +64,17 @@ final class SidecarSnapshots {
             throws IOException, InterruptedException {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
-            throw new IllegalArgumentException("the message is a " + message.getType() + ", expected a MsgSnap");
+            throw new IllegalArgumentException("cannot send " + message.getType() + " as a snapshot");
         }
         boolean hasEvent = false;
         try (snapshotData) {
             if (!pending.add(snapshot)) {
                 throw new IOException("cannot send the snapshot: not connected to the sidecar at " + http);
             }
-            SidecarPost.Outcome response = postInTurn(path, snapshot, snapshotData);
+            SidecarPost.Outcome response = postWithPermit(path, snapshot, snapshotData);
             hasEvent = response.status() == HttpStatus.ACCEPTED_202 || response.status() == HttpStatus.BAD_GATEWAY_502;
             if (response.status() != HttpStatus.ACCEPTED_202) {
-                throw SidecarHttp.refused(response.status(), response.text());
+                throw SidecarHttp.unexpectedStatus(response.status(), response.text());
             }
         } finally {
             if (!hasEvent) {
@@ -83,10 +83,10 @@ final class SidecarSnapshots {
         }
     }
 
-    private SidecarPost.Outcome postInTurn(String path, Envelope snapshot, InputStream snapshotData)
+    private SidecarPost.Outcome postWithPermit(String path, Envelope snapshot, InputStream snapshotData)
             throws IOException, InterruptedException {
-        Semaphore turns = posts.computeIfAbsent(snapshot.peer(), any -> new Semaphore(MAX_POSTS_TO_PEER, true));
-        turns.acquire();
+        Semaphore permits = posts.computeIfAbsent(snapshot.peer(), any -> new Semaphore(MAX_UPLOADS_PER_PEER, true));
+        permits.acquire();
         try {
             SidecarPost.Outcome response = post(path, snapshot, snapshotData);
             // Only file uploads can be retried, because a stream cannot be replayed. The delay matches Retry-After.
@@ -96,7 +96,7 @@ final class SidecarSnapshots {
             }
             return response;
         } finally {
-            turns.release();
+            permits.release();
         }
     }
 
@@ -108,7 +108,7 @@ final class SidecarSnapshots {
                 post.end();
             } else {
                 // Abort so that outcome() fails instead of blocking if there is no response.
-                post.hangUp();
+                post.abort();
             }
             return post.outcome();
         }
@@ -142,11 +142,11 @@ final class SidecarSnapshots {
 
     /** Implements {@link SidecarClient#deleteSnapshot}. */
     boolean delete(long group, long term, long index) throws IOException, InterruptedException {
-        ContentResponse response = http.ask(HttpMethod.DELETE, path(group, term, index));
+        ContentResponse response = http.send(HttpMethod.DELETE, path(group, term, index));
         return switch (response.getStatus()) {
             case HttpStatus.NO_CONTENT_204 -> true;
             case HttpStatus.NOT_FOUND_404 -> false;
-            default -> throw SidecarHttp.refused(response.getStatus(), response.getContentAsString());
+            default -> throw SidecarHttp.unexpectedStatus(response.getStatus(), response.getContentAsString());
         };
     }
 

@@ -49,14 +49,14 @@ public record SidecarStatus(MemberId member, ClusterId cluster, Set<MemberId> pe
                     peers,
                     active);
         } catch (JsonParseException | IllegalStateException | IllegalArgumentException e) {
-            throw new IOException("the sidecar's status is " + json + ", expected its member, cluster and peers", e);
+            throw new IOException("invalid status response from the sidecar: " + json, e);
         }
     }
 
     private static JsonElement field(JsonObject object, String name) {
         JsonElement value = object.get(name);
         if (value == null) {
-            throw new IllegalArgumentException("there is no " + name);
+            throw new IllegalArgumentException("missing field " + name);
         }
         return value;
     }

@@ -27,7 +27,7 @@ class OutboxTest {
 
     @ParameterizedTest
     @ValueSource(longs = {Envelope.NO_GROUP, 7})
-    void shouldDequeueHeartbeatFirstWhenEntriesFillTheQueue(long group) throws InterruptedException {
+    void shouldDequeueHeartbeatFirstWhenEntriesFillQueue(long group) throws InterruptedException {
         for (int i = 0; i < 100; i++) {
             outbox.send(message(B, group, MessageType.MsgApp, MIB));
         }
@@ -72,7 +72,7 @@ class OutboxTest {
     }
 
     @Test
-    void shouldReportBothSnapshotsWhenLaterOneFinishesAndEarlierOneFails() {
+    void shouldReportBothSnapshotsWhenResultsArriveOutOfOrder() {
         Envelope large = message(B, 0, MessageType.MsgSnap, MIB);
         outbox.send(large);
         outbox.send(message(B, 0, MessageType.MsgSnap, ByteString.EMPTY));

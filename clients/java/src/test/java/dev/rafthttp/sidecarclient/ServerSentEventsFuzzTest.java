@@ -26,7 +26,7 @@ public class ServerSentEventsFuzzTest {
 
     @ParameterizedTest
     @ArgumentsSource(FuzzCorpus.class)
-    void shouldReadTheEventsOfTheStandardWhateverArrives(byte[] input) {
+    void shouldMatchReferenceParser(byte[] input) {
         fuzzerTestOneInput(input);
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class ServerSentEventsTest {
     @Test
-    void shouldReadEveryEventWhenTheyAreWellFormed() throws IOException {
+    void shouldParseWellFormedEvents() throws IOException {
         assertThat(read("""
                         : a comment
                         id: run-1
@@ -30,13 +30,13 @@ class ServerSentEventsTest {
     }
 
     @Test
-    void shouldJoinLinesWhenDataHasSeveral() throws IOException {
+    void shouldJoinMultipleDataLines() throws IOException {
         assertThat(read("data: a\ndata: b\nretry: 3\n\n"))
                 .containsExactly(new Event(Optional.empty(), "message", "a\nb"));
     }
 
     @Test
-    void shouldForgetAnEventWhenItIsCutOffOrHasNoData() throws IOException {
+    void shouldDiscardEventWhenTruncatedOrWithoutData() throws IOException {
         assertThat(read("id: 1\nevent: x\n\nid: 2\nevent: y\ndata: z\n")).isEmpty();
     }
 

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SidecarClientTest {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final MemberId B = new MemberId(0xb);
     private static final MemberId C = new MemberId(0xd);
     private static final String FINISHED = "event: snapshot-status\ndata: {\"peer\":\"b\",\"status\":\"finish\"}\n\n";
@@ -55,12 +55,12 @@ class SidecarClientTest {
     private final long seed = System.nanoTime();
     private final Random random = new Random(seed);
     private final Raft raft = new Raft();
-    private final Queue<WrongSidecarException> refused = new ConcurrentLinkedQueue<>();
+    private final Queue<WrongSidecarException> wrongSidecarErrors = new ConcurrentLinkedQueue<>();
     private final URI tcp = FreeUrls.next();
     private final List<AutoCloseable> running = new ArrayList<>();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() throws Exception {
@@ -71,7 +71,7 @@ class SidecarClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldPostExactlyTheFramesOfWhatIsSentWhenItIsConnected(boolean overUnixSocket) throws IOException {
+    void shouldPostSentMessagesAsFrames(boolean overUnixSocket) throws IOException {
         URI address = address(overUnixSocket);
         ScriptedSidecar sidecar = sidecar(address);
         SidecarClient client = connected(address);
@@ -86,7 +86,7 @@ class SidecarClientTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldGiveRaftEveryMessageInOrderWhenFramesComeCutAnywhere(boolean overUnixSocket) throws IOException {
+    void shouldDeliverMessagesInOrderWhenFramesAreFragmented(boolean overUnixSocket) throws IOException {
         URI address = address(overUnixSocket);
         ScriptedSidecar sidecar = sidecar(address);
         connected(address);
@@ -99,17 +99,17 @@ class SidecarClientTest {
             from = to;
         }
 
-        await().atMost(LIMIT).until(() -> raft.messages.size() == messages.size());
+        await().atMost(TIMEOUT).until(() -> raft.messages.size() == messages.size());
         assertThat(raft.messages).as("seed %d", seed).containsExactlyElementsOf(messages);
     }
 
     @Test
-    void shouldCarryTheTokenWhenItAsks() {
+    void shouldSendTokenWithEveryRequest() {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
         // The POST's headers may still be in flight.
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(sidecar.authorizations)
                         .hasSizeGreaterThanOrEqualTo(6)
                         .containsOnly("Bearer secret"));
@@ -125,7 +125,7 @@ class SidecarClientTest {
 
         sidecar.events.get(0).write(FINISHED + "event: missed\ndata: {\"events\":1}\n\n");
 
-        await().atMost(LIMIT).until(() -> raft.reports.size() == 3);
+        await().atMost(TIMEOUT).until(() -> raft.reports.size() == 3);
         assertThat(raft.reports).containsExactly("snapshot b FINISH", "snapshot b FAILURE", "snapshot b FAILURE");
     }
 
@@ -142,28 +142,28 @@ class SidecarClientTest {
         client.send(large);
 
         awaitPosted(sidecar, frames(List.of(large)));
-        await().atMost(LIMIT).until(() -> sidecar.posts.get() == 2);
+        await().atMost(TIMEOUT).until(() -> sidecar.posts.get() == 2);
         if (isRead) {
             sidecar.events.get(0).write(FINISHED);
         }
-        await().atMost(LIMIT).until(() -> !raft.reports.isEmpty());
+        await().atMost(TIMEOUT).until(() -> !raft.reports.isEmpty());
         sidecar.events.get(0).end();
-        await().atMost(LIMIT).until(() -> sidecar.events.size() == 2 && raft.reports.contains("unreachable b"));
+        await().atMost(TIMEOUT).until(() -> sidecar.events.size() == 2 && raft.reports.contains("unreachable b"));
         assertThat(raft.reports).containsExactly(isRead ? "snapshot b FINISH" : "snapshot b FAILURE", "unreachable b");
     }
 
     @Test
-    void shouldDeliverOtherMessagesWhenProposalWaits() throws IOException {
+    void shouldDeliverOtherMessagesWhenProposalIsBlocked() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
         Message other = messages(1).get(0);
 
         sidecar.readers.get(0).write(frames(List.of(proposal(1), proposal(2), other)));
 
-        await().atMost(LIMIT).until(() -> raft.messages.contains(other));
+        await().atMost(TIMEOUT).until(() -> raft.messages.contains(other));
         assertThat(raft.messages).containsExactly(proposal(1), other);
         raft.leader.complete(null);
-        await().atMost(LIMIT).until(() -> raft.messages.contains(proposal(2)));
+        await().atMost(TIMEOUT).until(() -> raft.messages.contains(proposal(2)));
     }
 
     @Test
@@ -172,13 +172,13 @@ class SidecarClientTest {
         SidecarClient client = connected(tcp);
         sidecar.readers.get(0).write(frames(List.of(proposal(1), proposal(2))));
         sidecar.readers.get(0).end();
-        await().atMost(LIMIT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
+        await().atMost(TIMEOUT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
 
         raft.leader.complete(null);
         // Reports and backlogs share a thread, so a stale proposal would be delivered before this report.
         sidecar.events.get(1).write("event: unreachable\ndata: {\"peer\":\"b\"}\n\n");
 
-        await().atMost(LIMIT).until(() -> !raft.reports.isEmpty());
+        await().atMost(TIMEOUT).until(() -> !raft.reports.isEmpty());
         assertThat(raft.messages).containsExactly(proposal(1));
     }
 
@@ -190,12 +190,12 @@ class SidecarClientTest {
         clock.addAndGet(Session.MAX_SUSPENSION.toNanos());
         sidecar.readers.get(0).write(frames(List.of(proposal(1))));
 
-        await().atMost(LIMIT).until(() -> sidecar.readers.size() == 2);
+        await().atMost(TIMEOUT).until(() -> sidecar.readers.size() == 2);
         assertThat(raft.messages).isEmpty();
     }
 
     @Test
-    void shouldSendOverflowWhenBacklogOfGroupIsFull() {
+    void shouldSendOverflowWhenGroupBacklogIsFull() {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
 
@@ -212,13 +212,13 @@ class SidecarClientTest {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
         List<Message> next = messages(1);
-        ScriptedSidecar.LongResponse reader = sidecar.snapshotReaders.get(0);
+        ScriptedSidecar.StreamingResponse reader = sidecar.snapshotReaders.get(0);
 
         reader.write(new byte[] {0, 0, 0, 0, 0, 0, 0, 1, -1});
         reader.write(NodeFrames.separateData(8).array());
         reader.write(frames(List.of(snapshot(1), next.get(0))));
 
-        await().atMost(LIMIT).until(() -> !raft.messages.isEmpty());
+        await().atMost(TIMEOUT).until(() -> !raft.messages.isEmpty());
         assertThat(raft.messages).containsExactlyElementsOf(next);
         assertThat(sidecar.deleted).containsExactly("/v1/snapshots/7-1");
         assertThat(sidecar.readers)
@@ -228,7 +228,7 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldRetryPeersAndHoldMessagesToNewPeer() throws Exception {
+    void shouldHoldMessagesToNewPeerUntilUpdateSucceeds() throws Exception {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.active = List.of(B);
         SidecarClient client = connected(tcp);
@@ -241,104 +241,104 @@ class SidecarClientTest {
 
         awaitPosted(sidecar, frames(List.of(toKnown)));
         sidecar.peerStatuses.addAll(List.of(500, 401, 200));
-        assertThat(result).succeedsWithin(LIMIT);
+        assertThat(result).succeedsWithin(TIMEOUT);
         assertThat(sidecar.peers).hasSize(3);
         awaitPosted(sidecar, frames(List.of(toNew)));
     }
 
     @Test
-    void shouldSetLastValidPeersInEverySession() {
+    void shouldResendLastValidPeersAfterReconnect() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.peerStatuses.addAll(List.of(200, 400, 200, 200));
         SidecarClient client = connected(tcp);
-        assertThat(client.setPeers(Map.of(B, List.of(tcp)), Set.of(C))).succeedsWithin(LIMIT);
+        assertThat(client.setPeers(Map.of(B, List.of(tcp)), Set.of(C))).succeedsWithin(TIMEOUT);
 
         assertThat(client.setPeers(Map.of(), Set.of()))
-                .failsWithin(LIMIT)
+                .failsWithin(TIMEOUT)
                 .withThrowableThat()
                 .withCauseInstanceOf(IllegalArgumentException.class);
-        await().atMost(LIMIT).until(() -> sidecar.peers.size() == 3);
+        await().atMost(TIMEOUT).until(() -> sidecar.peers.size() == 3);
         sidecar.events.get(0).end();
 
-        await().atMost(LIMIT).until(() -> sidecar.peers.size() == 4);
+        await().atMost(TIMEOUT).until(() -> sidecar.peers.size() == 4);
         assertThat(sidecar.peers)
                 .last()
                 .isEqualTo("{\"peers\":{\"b\":{\"urls\":[\"" + tcp + "\"]}},\"removed\":[\"d\"]}");
     }
 
     @Test
-    void shouldGoOnWithTheNextMessageWhenRaftCannotTakeOne() throws IOException {
+    void shouldContinueDeliveryWhenCallbackThrows() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         connected(tcp);
         List<Message> messages = messages(2);
-        Message refusedByRaft =
+        Message rejectedByRaft =
                 Message.newBuilder().setType(MessageType.MsgHup).setFrom(1).build();
 
         try (LogLines log = LogLines.of(MessageReader.class)) {
-            sidecar.readers.get(0).write(frames(List.of(messages.get(0), refusedByRaft, messages.get(1))));
+            sidecar.readers.get(0).write(frames(List.of(messages.get(0), rejectedByRaft, messages.get(1))));
 
-            await().atMost(LIMIT).until(() -> raft.messages.size() == 2);
+            await().atMost(TIMEOUT).until(() -> raft.messages.size() == 2);
             assertThat(log.texts()).singleElement().asString().contains("MsgHup");
         }
     }
 
     @Test
-    void shouldReadAgainWhenTheSidecarEndsAResponse() throws IOException {
+    void shouldReconnectWhenSidecarClosesResponse() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         SidecarClient client = connected(tcp);
         List<Message> messages = messages(2);
 
         sidecar.readers.get(0).write(frames(messages.subList(0, 1)));
         sidecar.readers.get(0).end();
-        await().atMost(LIMIT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
+        await().atMost(TIMEOUT).until(() -> sidecar.readers.size() == 2 && client.isConnected());
         sidecar.readers.get(1).write(frames(messages.subList(1, 2)));
 
-        await().atMost(LIMIT).until(() -> raft.messages.size() == 2);
+        await().atMost(TIMEOUT).until(() -> raft.messages.size() == 2);
         assertThat(raft.messages).containsExactlyElementsOf(messages);
         assertThat(sidecar.snapshotReaders).hasSize(2);
         assertThat(sidecar.events).hasSize(2);
     }
 
     @Test
-    void shouldPostAgainWhenTheSidecarRefusesABody() {
+    void shouldReconnectWhenSidecarRejectsPost() {
         try (LogLines log = LogLines.of(SessionLoop.class)) {
             ScriptedSidecar sidecar = new ScriptedSidecar(tcp);
             running.add(sidecar);
-            sidecar.refusal = Optional.of("the message at offset 7 has from 5");
+            sidecar.rejection = Optional.of("the message at offset 7 has from 5");
             SidecarClient client = client(tcp);
             client.start();
 
-            await().atMost(LIMIT).until(() -> sidecar.posts.get() == 2 && client.isConnected());
+            await().atMost(TIMEOUT).until(() -> sidecar.posts.get() == 2 && client.isConnected());
             assertThat(log.texts())
                     .anySatisfy(line -> assertThat(line)
-                            .contains("session with the sidecar at " + tcp)
-                            .contains("it responded with 400")
+                            .contains("lost the connection to the sidecar at " + tcp)
+                            .contains("server responded with 400")
                             .contains("offset 7 has from 5"));
         }
     }
 
     @Test
-    void shouldDropWhatIsSentInAnOutageAndSendWhatComesAfterwardsWhenTheSidecarIsBack() throws IOException {
+    void shouldDropMessagesDuringOutageAndResumeAfterReconnect() throws IOException {
         ScriptedSidecar sidecar = sidecar(tcp);
         SidecarClient client = connected(tcp);
         client.send(messages(1).get(0));
-        await().atMost(LIMIT).until(() -> !sidecar.posted.isEmpty());
+        await().atMost(TIMEOUT).until(() -> !sidecar.posted.isEmpty());
         sidecar.close();
-        await().atMost(LIMIT).until(() -> raft.reports.contains("unreachable b"));
+        await().atMost(TIMEOUT).until(() -> raft.reports.contains("unreachable b"));
         List<Message> messages = messages(30);
 
         assertThatCode(() -> messages.subList(0, 20).forEach(client::send)).doesNotThrowAnyException();
         assertThat(client.dropped()).isEqualTo(20);
 
-        ScriptedSidecar back = sidecar(tcp);
-        await().atMost(LIMIT).until(client::isConnected);
+        ScriptedSidecar restarted = sidecar(tcp);
+        await().atMost(TIMEOUT).until(client::isConnected);
         messages.subList(20, 30).forEach(client::send);
-        awaitPosted(back, frames(messages.subList(20, 30)));
+        awaitPosted(restarted, frames(messages.subList(20, 30)));
         assertThat(client.dropped()).isEqualTo(20);
     }
 
     @Test
-    void shouldDropAndCountWhatIsBeyondTheBoundWhenTheSidecarDoesNotRead() {
+    void shouldCountDropsWhenSendQueueOverflows() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.reading = new CountDownLatch(1);
         SidecarClient client = connected(tcp);
@@ -359,18 +359,18 @@ class SidecarClientTest {
         sidecar.reading.countDown();
         long expected = (sent - dropped) * (Long.BYTES + message.getSerializedSize());
         long[] read = {0};
-        await().atMost(LIMIT).until(() -> {
-            for (byte[] some = sidecar.posted.poll(); some != null; some = sidecar.posted.poll()) {
-                read[0] += some.length;
+        await().atMost(TIMEOUT).until(() -> {
+            for (byte[] chunk = sidecar.posted.poll(); chunk != null; chunk = sidecar.posted.poll()) {
+                read[0] += chunk.length;
             }
             return read[0] >= expected;
         });
-        assertThat(read[0]).as("all that was not dropped").isEqualTo(expected);
+        assertThat(read[0]).as("bytes posted").isEqualTo(expected);
         assertThat(client.dropped()).isEqualTo(dropped);
     }
 
     @Test
-    void shouldSendAndReadNothingWhenTheSidecarIsAnotherMembers() {
+    void shouldStopWhenSidecarBelongsToAnotherMember() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.member = B;
         SidecarClient client = client(tcp);
@@ -378,20 +378,20 @@ class SidecarClientTest {
         client.start();
         client.send(messages(1).get(0));
 
-        await().atMost(LIMIT).until(() -> !refused.isEmpty());
-        assertThat(refused)
+        await().atMost(TIMEOUT).until(() -> !wrongSidecarErrors.isEmpty());
+        assertThat(wrongSidecarErrors)
                 .singleElement()
                 .satisfies(cause -> assertThat(cause)
-                        .hasMessageContaining("that of member b in cluster c")
-                        .hasMessageContaining("expected member a in cluster c"));
+                        .hasMessageContaining("belongs to member b in cluster c")
+                        .hasMessageContaining("not to member a in cluster c"));
         assertThat(sidecar.posts).hasValue(0);
         assertThat(sidecar.readers).isEmpty();
         assertThat(client.isConnected()).isFalse();
-        assertThat(sidecar.statusAsked).as("it is not asked again").hasValue(1);
+        assertThat(sidecar.statusRequests).as("status requests").hasValue(1);
     }
 
     @Test
-    void shouldTellRaftWhatHappensWhenTheSidecarTellsIt() {
+    void shouldForwardSidecarEventsToRaft() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.active = List.of(B);
         SidecarClient client = connected(tcp);
@@ -434,7 +434,7 @@ class SidecarClientTest {
 
                         """);
 
-        await().atMost(LIMIT).until(() -> raft.reports.size() == 4);
+        await().atMost(TIMEOUT).until(() -> raft.reports.size() == 4);
         assertThat(raft.reports)
                 .containsExactlyInAnyOrder("draining", "unreachable b", "snapshot d FAILURE", "removed no more");
         assertThat(client.isReachable(B)).isFalse();
@@ -442,40 +442,40 @@ class SidecarClientTest {
     }
 
     @Test
-    void shouldReachNobodyWhenTheSidecarIsGone() {
+    void shouldReportPeersUnreachableWhenSidecarIsDown() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.active = List.of(B);
         SidecarClient client = connected(tcp);
 
         sidecar.close();
 
-        await().atMost(LIMIT).until(() -> !client.isReachable(B));
+        await().atMost(TIMEOUT).until(() -> !client.isReachable(B));
     }
 
     @Test
-    void shouldTellAnOutageOnceAndItsEndWhenItTriesAgainAndAgain() {
+    void shouldLogOutageAndRecoveryOnce() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.status = 503;
         SidecarClient client = client(tcp);
 
         try (LogLines log = LogLines.of(SessionLoop.class)) {
             client.start();
-            await().atMost(LIMIT).until(() -> sidecar.statusAsked.get() > 3);
-            await().atMost(LIMIT)
+            await().atMost(TIMEOUT).until(() -> sidecar.statusRequests.get() > 3);
+            await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(log.texts())
                             .hasSize(1)
                             .allSatisfy(line ->
-                                    assertThat(line).contains("cannot connect").contains("it responded with 503")));
+                                    assertThat(line).contains("cannot connect").contains("server responded with 503")));
 
             sidecar.status = 200;
-            await().atMost(LIMIT)
+            await().atMost(TIMEOUT)
                     .until(() -> client.isConnected() && log.texts().size() == 2);
             assertThat(log.texts()).last().isEqualTo("connected to the sidecar at " + tcp);
         }
     }
 
     @Test
-    void shouldLeaveNoThreadWhenItIsClosed() {
+    void shouldStopAllThreadsWhenClosed() {
         ScriptedSidecar sidecar = sidecar(tcp);
         sidecar.reading = new CountDownLatch(1);
         SidecarClient client = connected(tcp);
@@ -488,7 +488,7 @@ class SidecarClientTest {
         long start = System.nanoTime();
         client.close();
 
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(LIMIT);
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TIMEOUT);
         assertThat(threads()).isEmpty();
         assertThatCode(() -> client.send(large)).doesNotThrowAnyException();
         sidecar.reading.countDown();
@@ -496,9 +496,9 @@ class SidecarClientTest {
 
     private void awaitPosted(ScriptedSidecar sidecar, byte[] expected) {
         ByteArrayOutputStream posted = new ByteArrayOutputStream();
-        await().atMost(LIMIT).until(() -> {
-            for (byte[] piece = sidecar.posted.poll(); piece != null; piece = sidecar.posted.poll()) {
-                posted.writeBytes(piece);
+        await().atMost(TIMEOUT).until(() -> {
+            for (byte[] chunk = sidecar.posted.poll(); chunk != null; chunk = sidecar.posted.poll()) {
+                posted.writeBytes(chunk);
             }
             return posted.size() >= expected.length;
         });
@@ -522,7 +522,7 @@ class SidecarClientTest {
     }
 
     private URI address(boolean overUnixSocket) {
-        return overUnixSocket ? URI.create("unix:" + folder.resolve("node.sock")) : tcp;
+        return overUnixSocket ? URI.create("unix:" + directory.resolve("node.sock")) : tcp;
     }
 
     private ScriptedSidecar sidecar(URI address) {
@@ -535,7 +535,7 @@ class SidecarClientTest {
         SidecarClient client = SidecarClient.builder(address, ScriptedSidecar.MEMBER, ScriptedSidecar.CLUSTER, raft)
                 .token("secret")
                 .clock(clock::get)
-                .refused(refused::add)
+                .onWrongSidecar(wrongSidecarErrors::add)
                 .draining(() -> raft.reports.add("draining"))
                 .build();
         // Close the client before the sidecar.
@@ -546,7 +546,7 @@ class SidecarClientTest {
     private SidecarClient connected(URI address) {
         SidecarClient client = client(address);
         client.start();
-        await().atMost(LIMIT).until(client::isConnected);
+        await().atMost(TIMEOUT).until(client::isConnected);
         return client;
     }
 
@@ -596,7 +596,7 @@ class SidecarClientTest {
         public CompletionStage<Void> process(Envelope envelope) {
             Message message = envelope.message();
             if (message.getType() == MessageType.MsgHup) {
-                throw new IllegalArgumentException("no MicroRaft message stands for it");
+                throw new IllegalArgumentException("unsupported message type");
             }
             messages.add(message);
             return message.getType() == MessageType.MsgProp ? leader : ACCEPTED;

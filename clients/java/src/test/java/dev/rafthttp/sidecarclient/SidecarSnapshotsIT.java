@@ -53,69 +53,69 @@ class SidecarSnapshotsIT {
     }
 
     @Test
-    void shouldPostTheFrameAndThenTheSnapshotDataWhenASnapshotIsSent() throws Exception {
-        snapshots.send(ofNoGroup(MESSAGE), new ByteArrayInputStream(snapshotData), pending);
+    void shouldPostFrameFollowedBySnapshotData() throws Exception {
+        snapshots.send(ungrouped(MESSAGE), new ByteArrayInputStream(snapshotData), pending);
 
         ByteArrayOutputStream expected = new ByteArrayOutputStream();
         expected.writeBytes(SidecarClientTest.frames(List.of(MESSAGE)));
         expected.writeBytes(snapshotData);
-        assertThat(taken()).hasValue(expected.toByteArray());
+        assertThat(receivedBody()).hasValue(expected.toByteArray());
         assertReportIsPending();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {404, 503})
-    void shouldSayWhyWhenTheSidecarRefusesItBeforeTheBodyHasEnded(int status) {
-        sidecar.refusesAtOnce = true;
+    void shouldFailWithResponseWhenSidecarRejectsUploadEarly(int status) {
+        sidecar.respondsEarly = true;
         sidecar.snapshotStatus = status;
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless(), pending))
+        assertThatThrownBy(() -> snapshots.send(ungrouped(MESSAGE), endless(), pending))
                 .isInstanceOf(IOException.class)
-                .hasMessage("it responded with " + status + ": {\"error\":\"as the test says\"}");
+                .hasMessage("server responded with " + status + ": {\"error\":\"scripted error\"}");
         assertThat(raft.snapshots()).extracting(SnapshotReport::status).containsExactly(SnapshotStatus.FAILURE);
     }
 
     @Test
-    void shouldWaitForTheEndToBeToldWhenThePeerDoesNotTakeIt() {
-        sidecar.refusesAtOnce = true;
+    void shouldKeepReportPendingWhenSidecarReturnsBadGateway() {
+        sidecar.respondsEarly = true;
         sidecar.snapshotStatus = 502;
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless(), pending))
+        assertThatThrownBy(() -> snapshots.send(ungrouped(MESSAGE), endless(), pending))
                 .hasMessageContaining("502");
 
         assertReportIsPending();
     }
 
     @Test
-    void shouldCutTheBodyWhenTheSnapshotDataCannotBeRead() throws Exception {
+    void shouldAbortUploadWhenDataCannotBeRead() throws Exception {
         InputStream broken = new SequenceInputStream(new ByteArrayInputStream(snapshotData), new InputStream() {
             @Override
             public int read() throws IOException {
-                throw new IOException("the disk is broken");
+                throw new IOException("disk failure");
             }
         });
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), broken, pending))
-                .hasMessage("the disk is broken");
+        assertThatThrownBy(() -> snapshots.send(ungrouped(MESSAGE), broken, pending))
+                .hasMessage("disk failure");
 
-        assertThat(taken()).isEmpty();
+        assertThat(receivedBody()).isEmpty();
     }
 
     @Test
-    void shouldRefuseAMessageWhenItIsNoSnapshot() {
+    void shouldRejectNonSnapshotMessage() {
         Message heartbeat =
                 Message.newBuilder().setType(MessageType.MsgHeartbeat).build();
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(heartbeat), InputStream.nullInputStream(), pending))
+        assertThatThrownBy(() -> snapshots.send(ungrouped(heartbeat), InputStream.nullInputStream(), pending))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("MsgHeartbeat");
     }
 
     @Test
-    void shouldSaySoWhenThereIsNoSidecar() {
+    void shouldFailWhenSidecarIsUnavailable() {
         sidecar.close();
 
-        assertThatThrownBy(() -> snapshots.send(ofNoGroup(MESSAGE), endless(), pending))
+        assertThatThrownBy(() -> snapshots.send(ungrouped(MESSAGE), endless(), pending))
                 .isInstanceOf(IOException.class);
     }
 
@@ -127,7 +127,7 @@ class SidecarSnapshotsIT {
     }
 
     /** Returns the next request body that the sidecar received, or empty if it was truncated. */
-    private Optional<byte[]> taken() throws InterruptedException {
+    private Optional<byte[]> receivedBody() throws InterruptedException {
         return Optional.ofNullable(sidecar.snapshots.poll(30, TimeUnit.SECONDS)).orElseThrow();
     }
 
@@ -140,7 +140,7 @@ class SidecarSnapshotsIT {
         };
     }
 
-    private static Envelope ofNoGroup(Message message) {
+    private static Envelope ungrouped(Message message) {
         return new Envelope(new MemberId(MESSAGE.getTo()), Envelope.NO_GROUP, message);
     }
 }

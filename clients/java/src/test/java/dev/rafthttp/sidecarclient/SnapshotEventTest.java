@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class SnapshotEventTest {
     @Test
-    void shouldHaveAllFieldsWhenASnapshotIsUnderWay() {
+    void shouldParseAllProgressFields() {
         String json = """
                 {"id":"b-3-7-9","group":"3","peer":"b","state":"sending","phase":"resuming","bytes":5,"totalBytes":20,"bytesPerSecond":10,
                  "remainingSeconds":1.5,"retries":{"damaged":2},"lastError":"a bit"}""";

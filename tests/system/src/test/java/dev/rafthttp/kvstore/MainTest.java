@@ -115,7 +115,7 @@ class MainTest {
         try (ScriptedSidecar sidecar = new ScriptedSidecar(URI.create(address))) {
             assertThat(node(directory, address)).isEqualTo(1);
 
-            assertThat(text(err)).contains("kvstore node: the sidecar at " + address + " is that of member a");
+            assertThat(text(err)).contains("kvstore node: the sidecar at " + address + " belongs to member a");
             assertThat(sidecar.posts).hasValue(0);
         }
     }
@@ -132,7 +132,7 @@ class MainTest {
             assertThat(text(err))
                     .isEqualTo("kvstore node: cannot serve keys at " + kv + ": Address already in use"
                             + System.lineSeparator());
-            assertThat(sidecar.statusAsked).hasValue(0);
+            assertThat(sidecar.statusRequests).hasValue(0);
         }
     }
 
@@ -144,7 +144,7 @@ class MainTest {
         try (LogLines log = LogLines.of(MicroRaftCallback.class);
                 ScriptedSidecar sidecar =
                         new ScriptedSidecar(URI.create(address), member, ClusterIdentity.clusterId(List.of(member)))) {
-            sidecar.happens("event: member-removed\ndata: {\"member\":\"" + member
+            sidecar.setInitialEvents("event: member-removed\ndata: {\"member\":\"" + member
                     + "\",\"reportedBy\":\"b\",\"reason\":\"no more\"}\n\n");
 
             assertThat(node(directory, address)).isEqualTo(3);

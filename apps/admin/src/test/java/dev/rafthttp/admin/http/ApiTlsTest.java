@@ -88,7 +88,7 @@ class ApiTlsTest {
     void shouldRespondWhenClientTrustsCaAndSendsToken() throws Exception {
         assertThat(getStatus(SECRET, ca, Map.of())).isEqualTo("hello");
         assertThatThrownBy(() -> getStatus(Optional.empty(), ca, Map.of()))
-                .hasMessageContaining("it responded with 401");
+                .hasMessageContaining("server responded with 401");
     }
 
     @Test
@@ -103,7 +103,7 @@ class ApiTlsTest {
         assertThat(getStatus(SECRET, ca, Map.of("Origin", "https://" + url.getAuthority())))
                 .isEqualTo("hello");
         assertThatThrownBy(() -> getStatus(SECRET, ca, Map.of("Origin", "http://" + url.getAuthority())))
-                .hasMessageContaining("it responded with 403");
+                .hasMessageContaining("server responded with 403");
     }
 
     @Test
@@ -131,7 +131,7 @@ class ApiTlsTest {
             Files.writeString(directory.resolve("trusted.pem"), next.pem());
             await().atMost(Duration.ofSeconds(60))
                     .untilAsserted(() -> assertThatThrownBy(() -> getStatus(SECRET, next, Map.of()))
-                            .hasMessageContaining("it responded with 401"));
+                            .hasMessageContaining("server responded with 401"));
 
             await().atMost(Duration.ofSeconds(60))
                     .ignoreExceptions()

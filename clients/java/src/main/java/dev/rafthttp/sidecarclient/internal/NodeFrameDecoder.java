@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeFrameDecoder implements AutoCloseable {
     /** The initial capacity of the message buffer, about the size of one read. */
-    private static final int FIRST_BYTES = 64 << 10;
+    private static final int INITIAL_CAPACITY = 64 << 10;
 
     /** Messages up to this size cannot expand much when decoded, so their decoded size is not estimated. */
     private static final int SMALL_BYTES = 256;
@@ -261,7 +261,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
 
     private void ensureCapacity(long bytes) {
         if (bytes > body.length) {
-            int capacity = (int) Math.min(length, Math.max(FIRST_BYTES, 2 * bytes));
+            int capacity = (int) Math.min(length, Math.max(INITIAL_CAPACITY, 2 * bytes));
             memory.use(capacity);
             body = Arrays.copyOf(body, capacity);
         }
@@ -285,7 +285,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
             throw new CorruptFrameException(frameStart, String.valueOf(e.getMessage()), e);
         }
         if (marker == NodeFrames.ENVELOPE && NodeFrames.addressee(group, member, message) == 0) {
-            throw new CorruptFrameException(frameStart, "the message has no addressee: member and to are both 0");
+            throw new CorruptFrameException(frameStart, "message has no recipient: member and to are both 0");
         }
         return message;
     }

@@ -95,7 +95,7 @@ public final class NodeFrames {
         try {
             message.writeTo(CodedOutputStream.newInstance(out.array(), out.arrayOffset() + out.position(), size));
         } catch (IOException e) {
-            throw new IllegalStateException("a message is larger than its serialized size of " + size + " bytes", e);
+            throw new IllegalStateException("encoded message exceeds its computed size of " + size + " bytes", e);
         }
         out.position(out.position() + size);
     }

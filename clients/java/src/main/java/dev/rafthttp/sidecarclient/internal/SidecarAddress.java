@@ -32,7 +32,7 @@ public final class SidecarAddress {
                 || !path.startsWith("/")
                 || path.endsWith("/")
                 || path.getBytes(StandardCharsets.UTF_8).length > MAX_UNIX_PATH_BYTES) {
-            throw new IllegalArgumentException("\"" + text + "\": expected " + EXPECTED_UNIX);
+            throw new IllegalArgumentException("invalid address \"" + text + "\": expected " + EXPECTED_UNIX);
         }
         return url;
     }
@@ -50,7 +50,7 @@ public final class SidecarAddress {
      * @throws IllegalArgumentException if the address is not {@code http(s)://HOST:PORT}
      */
     static UrlHost host(URI address) {
-        String expected = "\"" + address + "\": expected http(s)://HOST:PORT or " + EXPECTED_UNIX;
+        String expected = "invalid address \"" + address + "\": expected http(s)://HOST:PORT or " + EXPECTED_UNIX;
         if (!"http".equalsIgnoreCase(address.getScheme()) && !"https".equalsIgnoreCase(address.getScheme())) {
             throw new IllegalArgumentException(expected);
         }
@@ -59,7 +59,7 @@ public final class SidecarAddress {
             if (host.port() > 0) {
                 return host;
             }
-            throw new IllegalArgumentException("it has no port");
+            throw new IllegalArgumentException("missing port");
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(expected + "; " + e.getMessage(), e);
         }

@@ -41,7 +41,7 @@ public final class SidecarHttp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SidecarHttp.class);
 
     /** Generous for a sidecar on the same machine. */
-    private static final long RESPONSE_SECONDS = 5;
+    private static final long TIMEOUT_SECONDS = 5;
 
     /** One selector thread and a few I/O threads. */
     private static final int THREADS = 8;
@@ -49,7 +49,7 @@ public final class SidecarHttp implements AutoCloseable {
     /** Linux would grow socket buffers to several megabytes, and heartbeats cannot overtake buffered entries. */
     private static final int SOCKET_BUFFER_BYTES = 128 << 10;
 
-    private static final int MAX_REFUSAL_BYTES = 4 << 10;
+    private static final int MAX_ERROR_BYTES = 4 << 10;
 
     private final URI sidecar;
     private final UnaryOperator<Request> address;
@@ -83,7 +83,7 @@ public final class SidecarHttp implements AutoCloseable {
         connector.setExecutor(threads);
         http = new HttpClient(new HttpClientTransportOverHTTP(connector));
         http.setExecutor(threads);
-        http.setConnectTimeout(TimeUnit.SECONDS.toMillis(RESPONSE_SECONDS));
+        http.setConnectTimeout(TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS));
         // Streaming requests may be idle for hours.
         http.setIdleTimeout(0);
     }
@@ -93,7 +93,7 @@ public final class SidecarHttp implements AutoCloseable {
         try {
             http.start();
         } catch (Exception e) {
-            throw new IllegalStateException("the HTTP client cannot be started", e);
+            throw new IllegalStateException("failed to start the HTTP client", e);
         }
     }
 
@@ -103,8 +103,8 @@ public final class SidecarHttp implements AutoCloseable {
         // Set the host separately, because Jetty rejects URLs with underscores, which are common in container names.
         Request request =
                 address.apply(http.newRequest(scheme + "://localhost" + path)).method(method);
-        token.ifPresent(
-                known -> request.headers(headers -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + known.get())));
+        token.ifPresent(supplier ->
+                request.headers(headers -> headers.put(HttpHeader.AUTHORIZATION, "Bearer " + supplier.get())));
         return request;
     }
 
@@ -113,19 +113,19 @@ public final class SidecarHttp implements AutoCloseable {
      *
      * @throws IOException if the request fails or times out
      */
-    public ContentResponse ask(HttpMethod method, String path) throws IOException, InterruptedException {
-        return whole(request(method, path));
+    public ContentResponse send(HttpMethod method, String path) throws IOException, InterruptedException {
+        return execute(request(method, path));
     }
 
     /** Sends a request with a JSON body and waits up to 5 s for the complete response. */
-    public ContentResponse ask(HttpMethod method, String path, String json) throws IOException, InterruptedException {
-        return whole(request(method, path)
+    public ContentResponse send(HttpMethod method, String path, String json) throws IOException, InterruptedException {
+        return execute(request(method, path)
                 .body(new BytesRequestContent("application/json", json.getBytes(StandardCharsets.UTF_8))));
     }
 
-    private static ContentResponse whole(Request request) throws IOException, InterruptedException {
+    private static ContentResponse execute(Request request) throws IOException, InterruptedException {
         try {
-            return request.timeout(RESPONSE_SECONDS, TimeUnit.SECONDS).send();
+            return request.timeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).send();
         } catch (ExecutionException e) {
             throw new IOException(Failures.brief(e), e);
         } catch (TimeoutException e) {
@@ -162,19 +162,19 @@ public final class SidecarHttp implements AutoCloseable {
      * @throws IOException if the request fails or the status is not 2xx
      */
     public void put(String path, String json) throws IOException, InterruptedException {
-        ContentResponse response = ask(HttpMethod.PUT, path, json);
+        ContentResponse response = send(HttpMethod.PUT, path, json);
         if (!HttpStatus.isSuccess(response.getStatus())) {
-            throw refused(response.getStatus(), response.getContentAsString());
+            throw unexpectedStatus(response.getStatus(), response.getContentAsString());
         }
     }
 
     private static void awaitHeaders(InputStreamResponseListener response, InputStream body)
             throws IOException, InterruptedException {
         try {
-            Response headers = response.get(RESPONSE_SECONDS, TimeUnit.SECONDS);
+            Response headers = response.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (headers.getStatus() != HttpStatus.OK_200) {
-                byte[] refusal = body.readNBytes(MAX_REFUSAL_BYTES);
-                throw refused(headers.getStatus(), new String(refusal, StandardCharsets.UTF_8));
+                byte[] errorBody = body.readNBytes(MAX_ERROR_BYTES);
+                throw unexpectedStatus(headers.getStatus(), new String(errorBody, StandardCharsets.UTF_8));
             }
         } catch (ExecutionException e) {
             throw new IOException(Failures.brief(e), e);
@@ -184,12 +184,12 @@ public final class SidecarHttp implements AutoCloseable {
     }
 
     private static IOException noResponse(TimeoutException cause) {
-        return new IOException("no response within " + RESPONSE_SECONDS + " s", cause);
+        return new IOException("no response within " + TIMEOUT_SECONDS + " s", cause);
     }
 
     /** Returns an exception for an unexpected response status. */
-    public static IOException refused(int status, String body) {
-        return new IOException("it responded with " + status + ": " + body.strip());
+    public static IOException unexpectedStatus(int status, String body) {
+        return new IOException("server responded with " + status + ": " + body.strip());
     }
 
     @Override
@@ -197,7 +197,7 @@ public final class SidecarHttp implements AutoCloseable {
         try {
             http.stop();
         } catch (Exception e) {
-            LOG.warn("the HTTP client did not stop cleanly", e);
+            LOG.warn("failed to stop the HTTP client", e);
         }
     }
 
@@ -218,7 +218,7 @@ public final class SidecarHttp implements AutoCloseable {
 
         @Override
         public void close() {
-            request.abort(new InterruptedIOException("no more is read"));
+            request.abort(new InterruptedIOException("response closed by the client"));
         }
     }
 }

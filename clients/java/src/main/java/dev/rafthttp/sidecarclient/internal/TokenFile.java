@@ -36,14 +36,14 @@ public final class TokenFile implements Supplier<String> {
      * @throws IOException if the file cannot be read or contains no valid token
      */
     public static TokenFile read(Path path) throws IOException {
-        return new TokenFile(path, tokenIn(path));
+        return new TokenFile(path, readToken(path));
     }
 
     /** Returns the file's current token without surrounding whitespace, or the last valid token if reading fails. */
     @Override
     public String get() {
         try {
-            last = tokenIn(path);
+            last = readToken(path);
             lastProblem = "";
         } catch (IOException e) {
             warnOnce(Failures.brief(e));
@@ -54,11 +54,11 @@ public final class TokenFile implements Supplier<String> {
     private void warnOnce(String problem) {
         if (!problem.equals(lastProblem)) {
             lastProblem = problem;
-            LOG.warn("the file with the token, {}, cannot be used: {}; the last token stays", path, problem);
+            LOG.warn("cannot read token file {}: {}; using the previous token", path, problem);
         }
     }
 
-    private static String tokenIn(Path path) throws IOException {
+    private static String readToken(Path path) throws IOException {
         // Opening a FIFO would block until it has a writer.
         if (!Files.readAttributes(path, BasicFileAttributes.class).isRegularFile()) {
             throw new IOException("not a regular file");
@@ -68,12 +68,12 @@ public final class TokenFile implements Supplier<String> {
             content = in.readNBytes(MAX_BYTES + 1);
         }
         if (content.length > MAX_BYTES) {
-            throw new IOException("it has more than " + MAX_BYTES + " bytes");
+            throw new IOException("file exceeds the limit of " + MAX_BYTES + " bytes");
         }
         String token = new String(content, StandardCharsets.UTF_8).strip();
         if (token.isEmpty() || token.chars().anyMatch(c -> c <= ' ' || c > '~')) {
             throw new IOException(
-                    "it has " + (token.isEmpty() ? "nothing" : "blanks or characters that are not ASCII"));
+                    token.isEmpty() ? "file is empty" : "token contains whitespace or non-ASCII characters");
         }
         return token;
     }
@@ -85,6 +85,6 @@ public final class TokenFile implements Supplier<String> {
 
     @Override
     public String toString() {
-        return "the token in " + path;
+        return "token file " + path;
     }
 }

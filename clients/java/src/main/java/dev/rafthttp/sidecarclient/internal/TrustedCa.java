@@ -49,9 +49,9 @@ public final class TrustedCa {
 
             private void use(SSLContext context) {
                 try {
-                    reload(same -> same.setSslContext(context));
+                    reload(factory -> factory.setSslContext(context));
                 } catch (Exception e) {
-                    throw new IllegalStateException("the CAs in " + file + " cannot be used", e);
+                    throw new IllegalStateException("cannot apply the CA certificates from " + file, e);
                 }
             }
 
@@ -65,6 +65,6 @@ public final class TrustedCa {
 
     @Override
     public String toString() {
-        return "the CAs in " + file;
+        return "CA file " + file;
     }
 }

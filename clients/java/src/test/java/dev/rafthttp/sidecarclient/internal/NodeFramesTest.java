@@ -49,7 +49,7 @@ class NodeFramesTest implements NodeFrameDecoder.Sink {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 7, 1000, 1 << 20})
-    void shouldDecodeWhatWasEncodedWhereverTheBodyIsCut(int cut) {
+    void shouldRoundTripFramesForAnyChunkSize(int chunkSize) {
         List<Envelope> batch = List.of(append(0, 200_000), append(7, 0), append(0, 60_000), append(-1, 60_000));
         NodeFrameEncoder encoder = new NodeFrameEncoder();
         ByteArrayOutputStream written = new ByteArrayOutputStream();
@@ -62,8 +62,8 @@ class NodeFramesTest implements NodeFrameDecoder.Sink {
         }
         byte[] body = written.toByteArray();
 
-        for (int at = 0; at < body.length; at += cut) {
-            decoder.decode(ByteBuffer.wrap(body, at, Math.min(cut, body.length - at)), this);
+        for (int at = 0; at < body.length; at += chunkSize) {
+            decoder.decode(ByteBuffer.wrap(body, at, Math.min(chunkSize, body.length - at)), this);
         }
 
         assertThat(body).isEqualTo(NodeFrames.toBytes(batch));
@@ -73,7 +73,7 @@ class NodeFramesTest implements NodeFrameDecoder.Sink {
     }
 
     @Test
-    void shouldUseMemoryOnlyForWhatHasArrivedWhenALargeLengthIsAnnounced() {
+    void shouldNotPreallocateWhenDeclaredLengthIsLarge() {
         decoder.decode(ByteBuffer.allocate(100).putLong(0, 4 << 20), this);
 
         assertThat(uses).containsExactly(64L << 10);
@@ -81,7 +81,7 @@ class NodeFramesTest implements NodeFrameDecoder.Sink {
     }
 
     @Test
-    void shouldNameTheFrameWhenItsBytesAreNoMessage() {
+    void shouldReportOffsetWhenMessageIsCorrupt() {
         byte[] first = NodeFrames.toBytes(List.of(append(0, 1)));
         byte strayEndGroup = 0x0c;
         ByteBuffer body = ByteBuffer.allocate(100).put(first).putLong(1).put(strayEndGroup);

@@ -21,7 +21,7 @@ class SidecarHttpTest {
         "http://127.0.0.1:1, 127.0.0.1, 1",
         "https://127.0.0.1:1, 127.0.0.1, 1",
     })
-    void shouldAskTheHostWhenItsNameIsOneThatResolversTake(URI sidecar, String host, int port) {
+    void shouldTargetConfiguredHostAndPort(URI sidecar, String host, int port) {
         Request request = new SidecarHttp(sidecar, Optional.empty(), Optional.empty())
                 .request(HttpMethod.GET, "/v1/tap?type=MsgApp");
 
@@ -34,14 +34,14 @@ class SidecarHttpTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"ftp://h:1", "http://h", "http://:1", "unix:relative", "unix:/folder/", "h:1", "/socket"})
-    void shouldSayWhatIsExpectedWhenTheAddressIsOfAnotherForm(URI sidecar) {
+    void shouldRejectInvalidAddress(URI sidecar) {
         assertThatThrownBy(() -> new SidecarHttp(sidecar, Optional.empty(), Optional.empty()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith("\"" + sidecar + "\": ");
+                .hasMessageStartingWith("invalid address \"" + sidecar + "\": ");
     }
 
     @Test
-    void shouldRefuseASocketWhosePathIsLongerThanJavaTakes() {
+    void shouldRejectUnixSocketWhenPathIsTooLong() {
         String longest = "unix:/" + "x".repeat(SidecarAddress.MAX_UNIX_PATH_BYTES - 1);
 
         assertThat(SidecarAddress.unix(longest)).hasToString(longest);

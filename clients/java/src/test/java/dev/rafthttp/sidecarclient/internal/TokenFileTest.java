@@ -10,14 +10,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TokenFileTest {
     @Test
-    void shouldNameTheLimitWhenTheFileIsTooLarge(@TempDir Path directory) throws IOException {
+    void shouldRejectFileWhenSizeExceedsLimit(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("token"), "x".repeat(8193));
 
-        assertThatThrownBy(() -> TokenFile.read(file)).hasMessage("it has more than 8192 bytes");
+        assertThatThrownBy(() -> TokenFile.read(file)).hasMessage("file exceeds the limit of 8192 bytes");
     }
 
     @Test
-    void shouldRejectADevice() {
+    void shouldRejectDeviceFile() {
         assertThatThrownBy(() -> TokenFile.read(Path.of("/dev/zero"))).hasMessage("not a regular file");
     }
 }

@@ -95,10 +95,10 @@ final class NodeProcess implements AutoCloseable {
     private PeerLink link(RaftCallback callback) {
         SidecarClient.Builder client = SidecarClient.builder(
                         options.sidecar(), options.member(), options.group().id(), callback)
-                .refused(this::onWrongSidecar)
+                .onWrongSidecar(this::onWrongSidecar)
                 .draining(this::sidecarDraining);
         options.tokenFile().ifPresent(client::tokenFile);
-        options.trustedCaFile().ifPresent(client::trusting);
+        options.trustedCaFile().ifPresent(client::trustedCaFile);
         return new SidecarLink(client.build());
     }
 

@@ -14,7 +14,7 @@ import org.eclipse.jetty.http.HttpStatus;
  * @param member the expected member ID
  * @param cluster the expected cluster ID
  */
-record OwnSidecar(SidecarHttp http, MemberId member, ClusterId cluster) {
+record LocalSidecar(SidecarHttp http, MemberId member, ClusterId cluster) {
     private static final String STATUS_PATH = "/v1/status";
 
     /**
@@ -24,14 +24,14 @@ record OwnSidecar(SidecarHttp http, MemberId member, ClusterId cluster) {
      * @throws IOException if the request fails or the response is invalid
      */
     SidecarStatus status() throws IOException, InterruptedException, WrongSidecarException {
-        ContentResponse response = http.ask(HttpMethod.GET, STATUS_PATH);
+        ContentResponse response = http.send(HttpMethod.GET, STATUS_PATH);
         if (response.getStatus() != HttpStatus.OK_200) {
-            throw SidecarHttp.refused(response.getStatus(), response.getContentAsString());
+            throw SidecarHttp.unexpectedStatus(response.getStatus(), response.getContentAsString());
         }
         SidecarStatus status = SidecarStatus.parse(response.getContentAsString());
         if (!status.member().equals(member) || !status.cluster().equals(cluster)) {
-            throw new WrongSidecarException("the sidecar at " + http + " is that of member " + status.member()
-                    + " in cluster " + status.cluster() + ": expected member " + member + " in cluster " + cluster);
+            throw new WrongSidecarException("the sidecar at " + http + " belongs to member " + status.member()
+                    + " in cluster " + status.cluster() + ", not to member " + member + " in cluster " + cluster);
         }
         return status;
     }
