@@ -34,9 +34,9 @@ type Config struct {
 	Token func() (string, error)
 	// TLS is the configuration for an https URL. If nil, the system root CAs are used.
 	TLS *tls.Config
-	// Stop is called once if the node must stop: its member was removed from the cluster (RemovedError), or the sidecar belongs
-	// to another member (WrongSidecarError). The client no longer sends or receives. Stop runs on its own goroutine and may
-	// call Close. If it is nil, the client logs an error.
+	// Stop is called once if the node must stop: its member was removed from the cluster (RemovedError), or the sidecar
+	// belongs to another member (WrongSidecarError). The client no longer sends or receives. Stop runs on its own
+	// goroutine and may call Close. If it is nil, the client logs an error.
 	Stop func(error)
 	// Draining is called when the sidecar begins to shut down, and again if the client reconnects during the shutdown.
 	// The sidecar keeps forwarding messages until the client is closed or the grace period expires, so a leader should
@@ -45,8 +45,8 @@ type Config struct {
 	// SeparateSnapshotData enables separate snapshot data. If set, Step must check each MsgSnap with SeparateData and
 	// read the data with ReceiveSnapshot. By default, data sent with SendSnapshot is delivered inside the message.
 	SeparateSnapshotData bool
-	// SnapshotProgress is called about once per second for each large snapshot that is being sent or received. It must not
-	// block. It may be nil.
+	// SnapshotProgress is called about once per second for each large snapshot that is being sent or received. It must
+	// not block. It may be nil.
 	SnapshotProgress func(SnapshotProgress)
 	// Log is the logger for outages and dropped messages. The default is slog.Default().
 	Log *slog.Logger

@@ -86,8 +86,8 @@ func readHeader(in *bufio.Reader) (h header, err error) {
 	return h, err
 }
 
-// deliver passes a message to Raft. It waits for Raft only if the message is ungrouped and not a proposal. The caller reuses the
-// bytes unless they are a large snapshot.
+// deliver passes a message to Raft. It waits for Raft only if the message is ungrouped and not a proposal. The caller
+// reuses the bytes unless they are a large snapshot.
 func (s *session[M]) deliver(h header, message []byte) {
 	ctx, kind := s.ctx, typeOf(message)
 	if h.hasSeparateData {

@@ -44,7 +44,8 @@ func (c *Client[M]) enqueueLargeSnapshot(s *session[M], snapshot largeSnapshot) 
 	c.drop(frame{snapshot: snapshot.pendingSnapshot}, false)
 }
 
-// writeLargeSnapshots posts one snapshot at a time. The sidecar spools each to disk, so a slow peer does not delay the next.
+// writeLargeSnapshots posts one snapshot at a time. The sidecar spools each to disk, so a slow peer does not delay the
+// next.
 func (s *session[M]) writeLargeSnapshots() error {
 	for {
 		select {
@@ -180,8 +181,8 @@ func SeparateData(step context.Context) (bytes int64, ok bool) {
 	return bytes, ok
 }
 
-// ReceiveSnapshot passes the separate data of a MsgSnap to read, and then deletes it from the sidecar. Call it once for each
-// MsgSnap for which SeparateData is true. If read fails, the data remains and can be received again.
+// ReceiveSnapshot passes the separate data of a MsgSnap to read, and then deletes it from the sidecar. Call it once for
+// each MsgSnap for which SeparateData is true. If read fails, the data remains and can be received again.
 //
 // term and index are those of the snapshot's metadata.
 func (c *Client[M]) ReceiveSnapshot(ctx context.Context, term, index uint64, read func(io.Reader) error) error {

@@ -154,7 +154,7 @@ final class SidecarSnapshots {
     void discard(Envelope snapshot, long dataBytes) {
         SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
         LOG.error(
-                "dropped a snapshot from member {} with {} bytes of separate data: separateSnapshots is not set on the client's builder",
+                "dropped a snapshot from member {} ({} bytes of separate data): no SeparateSnapshotHandler is set",
                 snapshot.peer(),
                 dataBytes);
         try {
