@@ -1307,13 +1307,16 @@ components:
           type: string
     Status:
       type: object
-      required: [member, cluster, run, problems, raft, node, refused, refusedConnections, refusedPeerRequests, peers]
+      required: [member, cluster, run, maxMessageBytes, problems, raft, node, refused, refusedConnections, refusedPeerRequests, peers]
       additionalProperties: false
       properties:
         member: {$ref: "#/components/schemas/Id"}
         cluster: {$ref: "#/components/schemas/Id"}
         removed: {$ref: "#/components/schemas/Removal"}
         run: {$ref: "#/components/schemas/Run"}
+        maxMessageBytes:
+          description: The size limit of a message, as configured or derived from the heap.
+          $ref: "#/components/schemas/Count"
         problems:
           description: What is wrong now, the most urgent first.
           type: array

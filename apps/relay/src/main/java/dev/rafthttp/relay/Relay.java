@@ -93,7 +93,14 @@ public final class Relay implements Service {
         api = new AdminApi(
                 options.api(),
                 instruments,
-                new RelayStatus(options.topology(), membership, this::unrouted, proxies, traffic, run),
+                new RelayStatus(
+                        options.topology(),
+                        membership,
+                        this::unrouted,
+                        proxies,
+                        traffic,
+                        run,
+                        options.transport().limits().messageBytes()),
                 ServerVersion.DEFAULT,
                 new MembersApi(options.topology(), membership, id -> watcher.flatMap(cluster -> cluster.nameOf(id))),
                 UnaryOperator.identity(),

@@ -34,6 +34,7 @@ final class RelayStatus implements AdminApi.Subject {
     private final MemberProxies proxies;
     private final Traffic traffic;
     private final String run;
+    private final int maxMessageBytes;
 
     /**
      * The response.
@@ -48,6 +49,7 @@ final class RelayStatus implements AdminApi.Subject {
             String form,
             Optional<MemberId> local,
             String run,
+            int maxMessageBytes,
             List<Problem> problems,
             RaftStatus raft,
             List<MemberDocument> members,
@@ -106,13 +108,15 @@ final class RelayStatus implements AdminApi.Subject {
             Supplier<List<Unrouted>> unrouted,
             MemberProxies proxies,
             Traffic traffic,
-            String run) {
+            String run,
+            int maxMessageBytes) {
         this.topology = topology;
         this.membership = membership;
         this.unrouted = unrouted;
         this.proxies = proxies;
         this.traffic = traffic;
         this.run = run;
+        this.maxMessageBytes = maxMessageBytes;
     }
 
     @Override
@@ -154,6 +158,7 @@ final class RelayStatus implements AdminApi.Subject {
                 topology.local().isPresent() ? "uplink" : "alone",
                 topology.local(),
                 run,
+                maxMessageBytes,
                 problems(raft, withoutRoute),
                 raft,
                 membership.documents(),

@@ -143,6 +143,7 @@ public final class Sidecar implements Service {
                 outgoing,
                 instruments,
                 cluster.names(),
+                limits.messageBytes(),
                 diagnosis -> failures.addTo(diagnosis, limits.queueBytes()));
         Handler endpoints = new Handler.Sequence(
                 new MessagesApi(outgoing, snapshots, link),

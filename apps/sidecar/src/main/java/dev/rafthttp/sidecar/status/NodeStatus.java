@@ -33,6 +33,7 @@ public final class NodeStatus implements AdminApi.Subject {
     private final Outgoing outgoing;
     private final Instruments instruments;
     private final MemberNames names;
+    private final int maxMessageBytes;
     private final Consumer<Diagnosis> sendProblems;
 
     /**
@@ -48,6 +49,7 @@ public final class NodeStatus implements AdminApi.Subject {
             ClusterId cluster,
             Optional<Removal> removed,
             String run,
+            int maxMessageBytes,
             List<Problem> problems,
             RaftStatus raft,
             Node node,
@@ -74,6 +76,7 @@ public final class NodeStatus implements AdminApi.Subject {
             Outgoing outgoing,
             Instruments instruments,
             MemberNames names,
+            int maxMessageBytes,
             Consumer<Diagnosis> sendProblems) {
         this.sendProblems = sendProblems;
         this.outgoing = outgoing;
@@ -82,6 +85,7 @@ public final class NodeStatus implements AdminApi.Subject {
         this.link = link;
         this.instruments = instruments;
         this.names = names;
+        this.maxMessageBytes = maxMessageBytes;
     }
 
     @Override
@@ -124,6 +128,7 @@ public final class NodeStatus implements AdminApi.Subject {
                 status.cluster(),
                 status.removed(),
                 instruments.events().run(),
+                maxMessageBytes,
                 diagnosis.problems(observed, List.of(status)),
                 observed,
                 node,
