@@ -25,7 +25,7 @@ public final class Distribution {
     }
 
     /** A command with the launcher's own options for the JVM. It writes only beside the unpacked directory. */
-    static Command rafthttp(Path home, List<String> arguments) {
+    public static Command rafthttp(Path home, List<String> arguments) {
         return command(home, Stream.concat(Stream.of(home.resolve("bin/rafthttp")), arguments.stream()));
     }
 

@@ -1,0 +1,204 @@
+package dev.rafthttp.system.stress;
+
+import static java.util.stream.Collectors.joining;
+
+import dev.rafthttp.ClusterId;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.fixture.TestCa;
+import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.system.stress.Scenario.Stall;
+import dev.rafthttp.system.stress.Scenario.Topology;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.tls.PeerTls;
+import dev.rafthttp.transport.JettyRaftTransport;
+import dev.rafthttp.zstd.ZstdCompression;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+
+/** Wires the process under test, the hub and the peers of a scenario. */
+final class Cluster implements AutoCloseable {
+    private static final ClusterId ID = new ClusterId(0xcafe);
+
+    /** So long that a busy machine breaks no stream, and that frozen peers keep their queues throughout the flood. */
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(60);
+
+    /**
+     * The addresses of a member.
+     *
+     * @param own where its transport listens, if it has one
+     * @param frontend where the process under test listens on its behalf, if it does
+     */
+    private record Address(MemberId id, URI own, URI frontend) {}
+
+    final Subject subject;
+
+    private final Scenario scenario;
+    private final Path directory;
+    private final Optional<PeerTls> tls;
+    private final Address hubAddress;
+    private final List<Address> peerAddresses;
+
+    /** The hub, and then the peers. */
+    private final List<Member> members = new ArrayList<>();
+
+    /** Starts the process under test. */
+    Cluster(Scenario scenario, Path home, Path directory) {
+        this.scenario = scenario;
+        this.directory = directory;
+        tls = scenario.tls()
+                ? Optional.of(new TestCa("stress").mutual(directory, "member", "127.0.0.1"))
+                : Optional.empty();
+        hubAddress = newAddress(1);
+        peerAddresses = LongStream.range(2, 2 + scenario.peers().size())
+                .mapToObj(this::newAddress)
+                .toList();
+        subject = new Subject(home, directory, scenario.heapMib(), arguments());
+    }
+
+    private Address newAddress(long id) {
+        return new Address(new MemberId(id), newUrl(), newUrl());
+    }
+
+    private URI newUrl() {
+        return URI.create((scenario.tls() ? "https" : "http") + "://127.0.0.1:"
+                + FreeUrls.next().getPort());
+    }
+
+    private List<String> arguments() {
+        List<String> arguments = scenario.topology() == Topology.SIDECAR ? sidecarArguments() : relayArguments();
+        arguments.add("--cluster-id=" + ID);
+        arguments.add("--peer-unreachable-timeout=" + UNREACHABLE_TIMEOUT.toSeconds() + "s");
+        if (scenario.compression()) {
+            arguments.add("--peer-compression=zstd");
+        }
+        tls.ifPresent(files -> arguments.addAll(List.of(
+                "--peer-cert-file=" + files.certFile(),
+                "--peer-key-file=" + files.keyFile(),
+                "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow(),
+                "--peer-client-cert-auth")));
+        return arguments;
+    }
+
+    private List<String> sidecarArguments() {
+        List<String> arguments = new ArrayList<>(List.of(
+                "sidecar",
+                "--member-id=" + hubAddress.id(),
+                "--peer-dialect=" + scenario.dialect().label(),
+                "--peer=" + hubAddress.id() + "=" + hubAddress.frontend()));
+        peerAddresses.forEach(peer -> arguments.add("--peer=" + peer.id() + "=" + peer.own()));
+        return arguments;
+    }
+
+    private List<String> relayArguments() {
+        List<Address> all = new ArrayList<>(peerAddresses);
+        all.add(hubAddress);
+        List<String> arguments =
+                new ArrayList<>(List.of("relay", "--follow-members=false", "--member-ids=" + byName(all, Address::id)));
+        if (scenario.topology() == Topology.RELAY_ALONE) {
+            arguments.add("--initial-cluster=" + byName(all, Address::frontend));
+            arguments.add("--targets=" + byName(all, Address::own));
+        } else {
+            // The peers reach the hub at the uplink, so its advertised URL is unused.
+            arguments.add("--initial-cluster=" + byName(peerAddresses, Address::frontend) + ",m1=" + newUrl());
+            arguments.add("--local=m1");
+            arguments.add("--listen-uplink=" + hubAddress.frontend());
+            arguments.add("--targets=m1=" + hubAddress.own());
+            arguments.add("--uplinks=" + byName(peerAddresses, Address::own));
+        }
+        return arguments;
+    }
+
+    private static String byName(List<Address> addresses, Function<Address, Object> value) {
+        return addresses.stream()
+                .map(address -> "m" + address.id() + "=" + value.apply(address))
+                .collect(joining(","));
+    }
+
+    /** @param limit the message size limit of the process under test */
+    void startMembers(int limit) throws IOException {
+        if (scenario.topology() == Topology.SIDECAR) {
+            members.add(new SidecarNode(hubAddress.id(), scenario, subject.api));
+        } else {
+            JettyRaftTransport.Builder hub = builder(hubAddress, Dialect.ETCD, limit);
+            peerAddresses.forEach(peer -> hub.peer(peer.id(), peer.frontend().toString()));
+            members.add(
+                    new LibraryMember(hubAddress.id(), scenario.hubStalls() ? Stall.BACKPRESSURE : Stall.NONE, hub));
+        }
+        for (int i = 0; i < peerAddresses.size(); i++) {
+            Address address = peerAddresses.get(i);
+            JettyRaftTransport.Builder peer = builder(address, scenario.dialect(), limit)
+                    .peer(hubAddress.id(), hubAddress.frontend().toString());
+            members.add(new LibraryMember(address.id(), scenario.peers().get(i), peer));
+        }
+    }
+
+    private JettyRaftTransport.Builder builder(Address address, Dialect dialect, int limit) {
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(address.id(), ID)
+                .listen(address.own().getHost(), address.own().getPort())
+                .peerDialect(dialect)
+                .groups(scenario.groups() > 0)
+                .snapshotReceiver(new FileSnapshotStore(directory.resolve("member-" + address.id())))
+                .unreachableTimeout(UNREACHABLE_TIMEOUT);
+        tls.ifPresent(builder::tls);
+        if (dialect == Dialect.ETCD) {
+            // This dialect cannot negotiate the limit.
+            builder.maxMessageBytes(limit);
+        } else if (scenario.compression()) {
+            builder.compression(new ZstdCompression());
+        }
+        return builder;
+    }
+
+    List<Member> members() {
+        return members;
+    }
+
+    /** The links from the hub. The first one leads to a peer that never stalls. */
+    List<Link> outbound() {
+        return members.stream()
+                .skip(1)
+                .map(peer -> new Link(members.get(0), peer))
+                .toList();
+    }
+
+    /** The links to the hub, in the same order. */
+    List<Link> inbound() {
+        return members.stream()
+                .skip(1)
+                .map(peer -> new Link(peer, members.get(0)))
+                .toList();
+    }
+
+    List<Link> links() {
+        List<Link> links = new ArrayList<>(outbound());
+        links.addAll(inbound());
+        return links;
+    }
+
+    boolean isConnected() {
+        return members.stream().allMatch(member -> !(member instanceof LibraryMember library) || library.isConnected());
+    }
+
+    /** Describes the first closed streams of peers that do not freeze. A relay closes both halves of a stream. */
+    List<String> closedStreams() {
+        return inbound().stream()
+                .filter(Link::canSend)
+                .flatMap(link -> ((LibraryMember) link.from()).closedStreams(hubAddress.id()).stream())
+                .limit(4)
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        subject.close();
+        members.parallelStream().forEach(Member::close);
+    }
+}

@@ -1,0 +1,147 @@
+package dev.rafthttp.system.stress;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Direction;
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.PeerStatus;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.SnapshotSource;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.raftpb.Message;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.spi.PeerListener;
+import dev.rafthttp.spi.TransportListener;
+import dev.rafthttp.system.stress.Scenario.Stall;
+import dev.rafthttp.transport.JettyRaftTransport;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/** A member that embeds the library. */
+final class LibraryMember extends Member {
+    /** A message stream and a msgapp stream in each direction. */
+    private static final int STREAMS_PER_PEER = 4;
+
+    private final JettyRaftTransport transport;
+    private final Map<MemberId, Streams> peers = new ConcurrentHashMap<>();
+    private volatile CompletableFuture<Void> stallEnd = CompletableFuture.completedFuture(null);
+
+    LibraryMember(MemberId id, Stall stall, JettyRaftTransport.Builder builder) {
+        super(id, stall);
+        transport = builder.listener(new TransportListener() {
+                    @Override
+                    public PeerListener forPeer(MemberId peer) {
+                        return peers.computeIfAbsent(peer, any -> new Streams());
+                    }
+                })
+                .build(this::process);
+        transport.start();
+    }
+
+    private CompletionStage<Void> process(Envelope envelope) {
+        Message message = envelope.message();
+        onArrival(envelope.peer(), message.getType(), message.getIndex());
+        // Backpressure on group 0 stops the whole stream, so messages accumulate in the process under test.
+        boolean waits = envelope.group() == Envelope.NO_GROUP && message.getType() == MessageType.MsgApp;
+        return waits ? stallEnd : RaftCallback.ACCEPTED;
+    }
+
+    @Override
+    void send(List<Envelope> envelopes) {
+        transport.sendAll(envelopes);
+    }
+
+    @Override
+    void sendSnapshot(Envelope snapshot, ByteString data) {
+        transport
+                .sendSnapshot(snapshot, SnapshotSource.of(data.newInput(), data.size()))
+                .exceptionally(failure -> null)
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Override
+    boolean hasBacklog(MemberId peer) {
+        return streams(peer).status.get().lanes().values().stream().anyMatch(lane -> lane.queuedMessages() > 0);
+    }
+
+    @Override
+    void beginStall() {
+        if (stall != Stall.NONE) {
+            stallEnd = new CompletableFuture<>();
+        }
+        if (stall == Stall.FREEZE) {
+            transport.threads().values().forEach(thread -> thread.execute(stallEnd::join));
+        }
+    }
+
+    @Override
+    void endStall() {
+        stallEnd.complete(null);
+    }
+
+    boolean isConnected() {
+        return peers.values().stream().allMatch(streams -> streams.open.get() == STREAMS_PER_PEER);
+    }
+
+    /** Describes each stream that has closed since all of them were first open. */
+    List<String> closedStreams(MemberId peer) {
+        return List.copyOf(streams(peer).closed);
+    }
+
+    private Streams streams(MemberId peer) {
+        return Objects.requireNonNull(peers.get(peer));
+    }
+
+    @Override
+    public void close() {
+        endStall();
+        transport.close();
+    }
+
+    private final class Streams implements PeerListener {
+        private final AtomicInteger open = new AtomicInteger();
+        private final Queue<String> closed = new ConcurrentLinkedQueue<>();
+        private volatile boolean wasConnected;
+        private volatile Supplier<PeerStatus> status = () -> {
+            throw new IllegalStateException("peer not started");
+        };
+
+        @Override
+        public void started(Supplier<PeerStatus> status) {
+            this.status = status;
+        }
+
+        @Override
+        public void streamOpened(StreamType type, Direction direction) {
+            if (open.incrementAndGet() == STREAMS_PER_PEER) {
+                wasConnected = true;
+            }
+        }
+
+        @Override
+        public void streamClosed(StreamType type, Direction direction, Throwable cause) {
+            open.decrementAndGet();
+            if (wasConnected) {
+                closed.add(direction + " " + type + " stream of member " + id + ": " + cause.getMessage());
+            }
+        }
+
+        @Override
+        public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
+            if (direction == Direction.OUTBOUND) {
+                dropReasons.add(reason.label());
+            }
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.rafthttp.system.stress;
+
+import com.google.protobuf.ByteString;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.system.stress.Scenario.Stall;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A scripted Raft node in the test's JVM. It records what arrives, and retains no message. Thread-safe. */
+abstract class Member implements AutoCloseable {
+    /** A MsgApp with this index or a higher one is a probe, whose arrival is recorded. */
+    static final long FIRST_PROBE_INDEX = 1L << 40;
+
+    final MemberId id;
+
+    /** How this member stalls during the flood. */
+    final Stall stall;
+
+    /** The labels of the reasons for which messages that this member sent were dropped at once. */
+    final Set<String> dropReasons = ConcurrentHashMap.newKeySet();
+
+    private final Map<MemberId, Long> heartbeats = new ConcurrentHashMap<>();
+    private final Set<Long> probes = ConcurrentHashMap.newKeySet();
+
+    Member(MemberId id, Stall stall) {
+        this.id = id;
+        this.stall = stall;
+    }
+
+    abstract void send(List<Envelope> envelopes);
+
+    /** Sends a snapshot, which may fail. May block until the peer has accepted it. */
+    abstract void sendSnapshot(Envelope snapshot, ByteString data);
+
+    /** Whether earlier messages to a peer still wait in this member. */
+    abstract boolean hasBacklog(MemberId peer);
+
+    abstract void beginStall();
+
+    abstract void endStall();
+
+    @Override
+    public abstract void close();
+
+    final void onArrival(MemberId sender, MessageType type, long index) {
+        if (type == MessageType.MsgHeartbeat || type == MessageType.MsgVote) {
+            heartbeats.merge(sender, 1L, Long::sum);
+        } else if (type == MessageType.MsgApp && index >= FIRST_PROBE_INDEX) {
+            probes.add(index);
+        }
+    }
+
+    /** The number of heartbeats and votes that have arrived from a sender. */
+    final long heartbeatsFrom(MemberId sender) {
+        return heartbeats.getOrDefault(sender, 0L);
+    }
+
+    final boolean hasProbe(long index) {
+        return probes.contains(index);
+    }
+}

@@ -1,0 +1,113 @@
+package dev.rafthttp.system.stress;
+
+import dev.rafthttp.Dialect;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+
+/**
+ * The configuration of one run, derived from a seed. The cluster is a star: the <em>hub</em> exchanges messages with
+ * each peer through the process under test.
+ *
+ * @param dialect the dialect of the peers
+ * @param peers how each peer stalls; the first one never does
+ * @param hubStalls whether the hub stops reading during the flood
+ * @param groups the number of Raft groups besides group 0
+ * @param concurrentSends how many threads of one member send at the same time
+ * @param snapshotKib the size of the snapshot that is sent on each link; 0 for none
+ */
+record Scenario(
+        long seed,
+        Topology topology,
+        Dialect dialect,
+        int heapMib,
+        List<Stall> peers,
+        boolean hubStalls,
+        int groups,
+        boolean compression,
+        boolean compressibleData,
+        boolean tls,
+        boolean nodeWritesJson,
+        boolean nodeReadsJson,
+        int concurrentSends,
+        Tap tap,
+        int snapshotKib) {
+
+    enum Topology {
+        /** The hub is the sidecar's node. */
+        SIDECAR,
+        /** The hub acts as an etcd member, and the peers as the relays of the other members. */
+        RELAY_BESIDE_MEMBER,
+        /** The hub and the peers act as etcd members. */
+        RELAY_ALONE
+    }
+
+    enum Stall {
+        NONE,
+        /** Raft stops accepting entries, and still accepts heartbeats. */
+        BACKPRESSURE,
+        /** The member neither reads nor writes, as after SIGSTOP. */
+        FREEZE
+    }
+
+    enum Tap {
+        NONE,
+        TEXT,
+        JSON,
+        STALLED_JSON
+    }
+
+    static Scenario of(long seed) {
+        RandomGenerator random = new SplittableRandom(seed);
+        List<Topology> cycle = List.of(
+                Topology.SIDECAR,
+                Topology.SIDECAR,
+                Topology.RELAY_BESIDE_MEMBER,
+                Topology.RELAY_ALONE,
+                Topology.SIDECAR,
+                Topology.RELAY_BESIDE_MEMBER,
+                Topology.SIDECAR);
+        Topology topology = cycle.get(Math.floorMod(seed, cycle.size()));
+        boolean isSidecar = topology == Topology.SIDECAR;
+        boolean isPush = isSidecar ? random.nextInt(6) > 0 : topology == Topology.RELAY_BESIDE_MEMBER;
+        List<Stall> peers = stalls(random);
+        return new Scenario(
+                seed,
+                topology,
+                isPush ? Dialect.PUSH : Dialect.ETCD,
+                // Small heaps fail first, and take the least time to fill.
+                pick(random, 64, 64, 64, 64, 96, 128, 128, 192, 256, 512),
+                peers,
+                random.nextBoolean() || peers.stream().allMatch(Stall.NONE::equals),
+                isSidecar && isPush ? pick(random, 0, 0, 3, 100, 2_000) : 0,
+                isPush && random.nextInt(3) == 0,
+                random.nextBoolean(),
+                random.nextInt(4) == 0,
+                isSidecar && random.nextInt(3) == 0,
+                isSidecar && random.nextInt(3) == 0,
+                pick(random, 1, 1, 2, 8),
+                pick(random, Tap.NONE, Tap.NONE, Tap.NONE, Tap.TEXT, Tap.JSON, Tap.STALLED_JSON),
+                pick(random, 0, 0, 400, 3_000));
+    }
+
+    private static List<Stall> stalls(RandomGenerator random) {
+        int peers = random.nextInt(3) > 0 ? random.nextInt(2, 9) : pick(random, 32, random.nextInt(9, 33));
+        double stalledShare = pick(random, 0.2, 0.5, 1.0);
+        List<Stall> stalls = new ArrayList<>(List.of(Stall.NONE));
+        while (stalls.size() < peers) {
+            stalls.add(
+                    random.nextDouble() < stalledShare ? pick(random, Stall.BACKPRESSURE, Stall.FREEZE) : Stall.NONE);
+        }
+        return stalls;
+    }
+
+    @SafeVarargs
+    static <T> T pick(RandomGenerator random, T... choices) {
+        return choices[random.nextInt(choices.length)];
+    }
+
+    long heapBytes() {
+        return (long) heapMib << 20;
+    }
+}

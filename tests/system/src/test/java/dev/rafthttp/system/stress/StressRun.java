@@ -1,0 +1,201 @@
+package dev.rafthttp.system.stress;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.system.stress.Subject.LiveHeap;
+import dev.rafthttp.system.stress.Workload.Shape;
+import dev.rafthttp.testkit.Seed;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+
+/**
+ * Runs one scenario: checks the size limit, floods the process while members stall, and then lets it recover. The
+ * process must survive within its memory bound, deliver every heartbeat, and release its memory afterwards.
+ */
+final class StressRun {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final long MIB = 1 << 20;
+
+    /** The resident memory beyond twice the heap: the JVM itself, its code and its threads. */
+    private static final long RESIDENT_ALLOWANCE = 100 * MIB;
+
+    /** Live heap that the first traffic adds for good: classes, metric series, and buffers that streams reuse. */
+    private static final long WARM_UP_ALLOWANCE = 6 * MIB;
+
+    private static final long WARM_UP_ALLOWANCE_PER_PEER = MIB / 4;
+
+    /** The process is saturated when it moves fewer bytes than this between two polls. Heartbeats stay below it. */
+    private static final long IDLE_BYTES = 128 << 10;
+
+    private static final Duration IDLE_POLL = Duration.ofMillis(200);
+
+    private final Scenario scenario;
+    private final Cluster cluster;
+    private final Subject subject;
+    private final List<String> steps = new ArrayList<>();
+    private final long startNanos = System.nanoTime();
+    private long nextProbeIndex = Member.FIRST_PROBE_INDEX;
+
+    private StressRun(Scenario scenario, Cluster cluster) {
+        this.scenario = scenario;
+        this.cluster = cluster;
+        this.subject = cluster.subject;
+    }
+
+    /** @param home the unpacked distribution */
+    static void run(Scenario scenario, Path home, Path directory) {
+        try (Cluster cluster = new Cluster(scenario, home, directory)) {
+            StressRun run = new StressRun(scenario, cluster);
+            try {
+                run.run();
+            } catch (Exception | AssertionError e) {
+                throw new AssertionError(run.describeFailure(e), e);
+            }
+            System.out.println(run.describe());
+        }
+    }
+
+    private void run() throws Exception {
+        subject.process.awaitHealthy(subject.api);
+        int limit = subject.maxMessageBytes();
+        step("started with a message size limit of " + limit);
+        Workload workload = new Workload(scenario, limit);
+        cluster.startMembers(limit);
+        await("all streams").until(cluster::isConnected);
+        LiveHeap baseline = subject.liveHeap();
+        step("connected with " + baseline.bytes() / MIB + " MiB of live heap");
+
+        List<Link> links =
+                cluster.links().stream().filter(Link::carriesHeartbeats).toList();
+        try (Heartbeats heartbeats = new Heartbeats(links, scenario.groups());
+                Flood flood = new Flood(scenario, workload, cluster)) {
+            Closeable tap = subject.tap(scenario.tap());
+            try (tap) {
+                checkSizeLimit(cluster.outbound().get(0), workload);
+                checkSizeLimit(cluster.inbound().get(0), workload);
+
+                cluster.members().forEach(Member::beginStall);
+                saturate(flood);
+                checkProgress(cluster.links().stream().filter(Link::isHealthy).toList(), workload);
+                heartbeats.stop();
+                await("heartbeats")
+                        .untilAsserted(() -> assertThat(heartbeats.missing()).isEmpty());
+            }
+            step("ending the stalls");
+            flood.stop();
+            cluster.members().forEach(Member::endStall);
+            await("the end of the flood").until(flood::isDrained);
+        }
+        checkProgress(cluster.links(), workload);
+        checkMemory(baseline);
+        checkInvariants();
+    }
+
+    private void checkSizeLimit(Link link, Workload workload) {
+        assertThat(outcome(link, workload, workload.withinLimit())).isEqualTo("delivered");
+        assertThat(outcome(link, workload, workload.beyondLimit())).isEqualTo(DropReason.TOO_LARGE.label());
+        assertThat(outcome(link, workload, workload.tinyEntries())).isIn("delivered", DropReason.TOO_LARGE.label());
+    }
+
+    /** Sends one message on an idle link. Returns "delivered", or the drop reason that its sender was given. */
+    private String outcome(Link link, Workload workload, Shape shape) {
+        step("sending " + shape + " on " + link);
+        long index = nextProbeIndex++;
+        link.from().dropReasons.clear();
+        link.from().send(List.of(link.address(workload.append(shape), scenario.groups(), index)));
+        await("delivery or a drop")
+                .until(() ->
+                        link.to().hasProbe(index) || !link.from().dropReasons.isEmpty());
+        return link.to().hasProbe(index) ? "delivered" : String.join(", ", link.from().dropReasons);
+    }
+
+    private void saturate(Flood flood) {
+        step("flooding with " + flood);
+        flood.start();
+        AtomicLong lastBytes = new AtomicLong();
+        await("saturation").pollInterval(IDLE_POLL).until(() -> {
+            long bytes = subject.ioBytes();
+            return bytes - lastBytes.getAndSet(bytes) < IDLE_BYTES && flood.isSentOrBlocked();
+        });
+    }
+
+    /** Entries get through on each link. Like Raft, this resends them, because the flood may still cause drops. */
+    private void checkProgress(List<Link> links, Workload workload) {
+        step("sending entries on " + links.size() + " links");
+        long firstIndex = nextProbeIndex;
+        nextProbeIndex += links.size();
+        await("entries").untilAsserted(() -> {
+            List<Link> waiting = new ArrayList<>();
+            for (int i = 0; i < links.size(); i++) {
+                Link link = links.get(i);
+                if (!link.to().hasProbe(firstIndex + i)) {
+                    waiting.add(link);
+                    link.from().send(List.of(link.address(workload.append(workload.small()), 0, firstIndex + i)));
+                }
+            }
+            assertThat(waiting).as("links without progress").isEmpty();
+        });
+    }
+
+    private void checkMemory(LiveHeap baseline) throws IOException {
+        step("checking memory");
+        await("the budget")
+                .untilAsserted(() -> assertThat(subject.budgetUsedBytes()).isZero());
+        long maxLive = baseline.bytes()
+                + WARM_UP_ALLOWANCE
+                + WARM_UP_ALLOWANCE_PER_PEER * scenario.peers().size();
+        await("the live heap")
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofSeconds(2))
+                .untilAsserted(() -> {
+                    LiveHeap live = subject.liveHeap();
+                    step("live heap: " + live.bytes() / MIB + " MiB");
+                    assertThat(live.bytes())
+                            .as("live heap%n%s", live.largestClasses())
+                            .isLessThanOrEqualTo(maxLive);
+                });
+        long resident = subject.peakResidentBytes();
+        step("peak resident memory: " + resident / MIB + " MiB");
+        assertThat(resident)
+                .as("peak resident bytes")
+                .isLessThanOrEqualTo(2 * scenario.heapBytes() + RESIDENT_ALLOWANCE);
+    }
+
+    private ConditionFactory await(String what) {
+        // Awaitility would otherwise report uncaught exceptions of the members of earlier runs.
+        return Awaitility.await(what)
+                .atMost(TIMEOUT)
+                .dontCatchUncaughtExceptions()
+                .failFast(this::checkInvariants);
+    }
+
+    private void checkInvariants() {
+        assertThat(subject.process.isAlive()).withFailMessage("it must survive").isTrue();
+        assertThat(cluster.closedStreams()).as("closed streams").isEmpty();
+    }
+
+    private void step(String description) {
+        steps.add("%6d ms  %s".formatted((System.nanoTime() - startNanos) / 1_000_000, description));
+    }
+
+    private String describe() {
+        return scenario + "\n" + String.join("\n", steps);
+    }
+
+    private String describeFailure(Throwable cause) {
+        // A connection error can precede the exit that explains it.
+        String exit = subject.process.endsWithin(Duration.ofSeconds(1))
+                ? "the process exited with status " + subject.process.process().exitValue() + "; "
+                : "";
+        return "%s%s%nRepeat with -Dit.tags=stress -Dstress.seeds=1 %s%n%s%nEnd of the log:%n%s"
+                .formatted(exit, cause.getMessage(), Seed.howToRepeat(scenario.seed()), describe(), subject.logTail());
+    }
+}

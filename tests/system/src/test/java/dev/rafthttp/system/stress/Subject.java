@@ -1,0 +1,137 @@
+package dev.rafthttp.system.stress;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonParser;
+import dev.rafthttp.system.dist.Distribution;
+import dev.rafthttp.system.stress.Scenario.Tap;
+import dev.rafthttp.testkit.ChildProcess;
+import dev.rafthttp.testkit.Command;
+import dev.rafthttp.testkit.FreeUrls;
+import dev.rafthttp.testkit.Jvm;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The sidecar or relay process under test, started by the distribution's launcher. Needs Linux. */
+final class Subject implements AutoCloseable {
+    private static final int LOG_TAIL_LINES = 30;
+
+    final URI api = FreeUrls.next();
+    final ChildProcess process;
+
+    /** The live objects, and the classes that occupy the most memory. */
+    record LiveHeap(long bytes, String largestClasses) {}
+
+    Subject(Path home, Path directory, int heapMib, List<String> arguments) {
+        List<String> all = new ArrayList<>(arguments);
+        all.add("--listen-node=" + api);
+        all.add("--state-dir=" + directory.resolve("state"));
+        all.add("--snapshot-dir=" + directory.resolve("snapshots"));
+        process = Distribution.rafthttp(home, all)
+                .env("JAVA_OPTS", "-Xmx" + heapMib + "m -XX:TieredStopAtLevel=1")
+                .start(directory.resolve("log"));
+    }
+
+    int maxMessageBytes() throws IOException {
+        return JsonParser.parseString(get("/v1/status"))
+                .getAsJsonObject()
+                .get("maxMessageBytes")
+                .getAsInt();
+    }
+
+    long budgetUsedBytes() throws IOException {
+        return (long) find("^rafthttp_memory_used_bytes\\S* (\\S+)", get("/metrics"));
+    }
+
+    long peakResidentBytes() throws IOException {
+        return (long) find("^VmHWM:\\s*(\\d+) kB", procFile("status")) << 10;
+    }
+
+    /** The bytes that the process has read and written so far. */
+    long ioBytes() throws IOException {
+        String io = procFile("io");
+        return (long) (find("^rchar: (\\d+)", io) + find("^wchar: (\\d+)", io));
+    }
+
+    /** Runs a full garbage collection. */
+    LiveHeap liveHeap() {
+        String histogram = Command.of(
+                        Jvm.JAVA.resolveSibling("jcmd"),
+                        "-J-XX:TieredStopAtLevel=1",
+                        "-J-XX:+UseSerialGC",
+                        process.pid(),
+                        "GC.class_histogram")
+                .check();
+        return new LiveHeap(
+                (long) find("^Total\\s+\\d+\\s+(\\d+)", histogram),
+                String.join("\n", histogram.lines().limit(12).toList()));
+    }
+
+    /** Attaches a reader to the tap, until the result is closed. */
+    Closeable tap(Tap tap) throws IOException {
+        if (tap == Tap.NONE) {
+            return () -> {};
+        }
+        Socket socket = new Socket(api.getHost(), api.getPort());
+        String type = tap == Tap.TEXT ? "text/plain" : "application/json";
+        socket.getOutputStream()
+                .write(("GET /v1/tap HTTP/1.1\r\nHost: localhost\r\nAccept: " + type + "\r\n\r\n").getBytes(US_ASCII));
+        InputStream response = socket.getInputStream();
+        String status = new String(response.readNBytes("HTTP/1.1 200".length()), US_ASCII);
+        if (!status.endsWith("200")) {
+            socket.close();
+            throw new IOException("failed to open the tap: " + status);
+        }
+        if (tap != Tap.STALLED_JSON) {
+            new Thread(() -> discard(response), "tap-reader").start();
+        }
+        return socket;
+    }
+
+    private static void discard(InputStream in) {
+        try {
+            in.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException closed) {
+            // The run is over.
+        }
+    }
+
+    String logTail() {
+        List<String> lines = process.output().lines().toList();
+        return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size()));
+    }
+
+    private String get(String path) throws IOException {
+        try (InputStream body = api.resolve(path).toURL().openStream()) {
+            return new String(body.readAllBytes(), UTF_8);
+        }
+    }
+
+    private String procFile(String name) throws IOException {
+        return Files.readString(Path.of("/proc", String.valueOf(process.pid()), name));
+    }
+
+    private static double find(String regex, String text) {
+        Matcher matcher = Pattern.compile(regex, Pattern.MULTILINE).matcher(text);
+        if (!matcher.find()) {
+            throw new IllegalStateException("no line matches " + regex);
+        }
+        return Double.parseDouble(matcher.group(1));
+    }
+
+    @Override
+    public void close() {
+        process.close();
+    }
+}
