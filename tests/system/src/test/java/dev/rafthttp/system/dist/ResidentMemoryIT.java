@@ -45,7 +45,7 @@ class ResidentMemoryIT {
     private static final Duration DURATION = Soak.of(Duration.ofMinutes(10));
     private static final int SAMPLES = 10;
     private static final ByteString DATA = ByteString.copyFrom(new byte[1_500]);
-    private static final int MAX_MIB = 150;
+    private static final int MAX_MIB = 100;
 
     /** From the first half to the last samples. A leak of 200 bytes per message would be more. */
     private static final int MAX_GROWTH_MIB = 10;
