@@ -267,7 +267,7 @@ class RelayApiIT {
         }
         HttpResponse<String> unknown = ask("GET", "/v1/members/b", "");
         assertThat(unknown.statusCode()).isEqualTo(404);
-        assertThat(error(unknown)).contains("member b is unknown");
+        assertThat(error(unknown)).contains("unknown member b");
     }
 
     @Test

@@ -128,7 +128,7 @@ class NodeHttpTest extends SidecarFixture {
         assertThat(ask("GET", "/v1/messages", new byte[0], "Accept", "application/json;q=0")
                         .body())
                 .contains("q=0")
-                .contains("expected application/octet-stream");
+                .contains("supported types: application/octet-stream");
     }
 
     @Test
