@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.slf4j.Logger;
@@ -38,7 +39,7 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         super(runtime);
         this.runtime = runtime;
         uploads = snapshots.map(receiver -> new Uploads(runtime.environment(), receiver));
-        servlets = new RaftServlets(runtime.environment(), this, uploads, runtime.tls());
+        servlets = new RaftServlets(runtime.environment(), peers(), uploads, runtime.tls());
         server = new RaftHttpServer(runtime, loop, servlets, addresses);
     }
 
@@ -62,6 +63,11 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     @Override
     public TransportRuntime runtime() {
         return runtime;
+    }
+
+    @Override
+    public UUID instance() {
+        return peers().instance();
     }
 
     @Override
@@ -103,8 +109,8 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         runtime.start();
         try {
             server.bind();
-            if (advertisedUrls().isEmpty()) {
-                advertise(PeerUrls.withoutWildcards(server.boundUrls()));
+            if (peers().advertisedUrls().isEmpty()) {
+                peers().advertise(PeerUrls.withoutWildcards(server.boundUrls()));
             }
             uploads.ifPresent(Uploads::start);
             super.start();

@@ -149,8 +149,8 @@ class PeerManagerTest {
         assertThat(manager.activePeers()).isEqualTo(1);
         assertThat(manager.activeSince(REMOTE)).isPresent();
         assertThat(manager.activeSince(OTHER)).isEmpty();
-        assertThat(manager.find(REMOTE)).isPresent();
-        assertThat(manager.isRunning()).isTrue();
+        assertThat(manager.peers().find(REMOTE)).isPresent();
+        assertThat(manager.peers().isRunning()).isTrue();
     }
 
     @Test
@@ -292,8 +292,8 @@ class PeerManagerTest {
     void shouldIntroduceAnyMemberExceptRemovedPeersByDefault() {
         manager.removePeer(OTHER);
 
-        manager.introduced(REMOTE, List.of(NOWHERE), Dialect.PUSH);
-        manager.introduced(OTHER, List.of(NOWHERE), Dialect.PUSH);
+        manager.peers().introduced(REMOTE, List.of(NOWHERE), Dialect.PUSH);
+        manager.peers().introduced(OTHER, List.of(NOWHERE), Dialect.PUSH);
 
         assertThat(manager.status().peers()).extracting(PeerStatus::id).containsExactly(REMOTE);
     }
@@ -303,9 +303,9 @@ class PeerManagerTest {
         List<Object> asked = new ArrayList<>();
         configure(config().remotes((id, urls) -> asked.add(List.of(id, urls)) && id.equals(REMOTE), 16));
 
-        manager.introduced(
+        manager.peers().introduced(
                 REMOTE, List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380")), Dialect.PUSH);
-        manager.introduced(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH);
+        manager.peers().introduced(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH);
 
         List<URI> urls = List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380"));
         assertThat(asked)
@@ -323,8 +323,8 @@ class PeerManagerTest {
         configure(config().remotes((id, urls) -> asked.add(id), 16));
         manager.addPeer(REMOTE, List.of(NOWHERE));
 
-        manager.introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.introduced(LOCAL, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(LOCAL, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
 
         assertThat(asked).isEmpty();
         assertThat(manager.status().peers()).hasSize(1);
@@ -336,7 +336,7 @@ class PeerManagerTest {
         manager.addRemote(OTHER, List.of(NOWHERE));
 
         for (long id = 1; id <= 10; id++) {
-            manager.introduced(new MemberId(id), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+            manager.peers().introduced(new MemberId(id), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
         }
 
         assertThat(manager.status().peers()).hasSize(3);
@@ -345,14 +345,14 @@ class PeerManagerTest {
     @Test
     void shouldIntroduceOthersWhenRemotesHaveGone() {
         configure(config().remotes((id, urls) -> true, 2));
-        manager.introduced(new MemberId(1), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.introduced(new MemberId(2), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(new MemberId(1), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(new MemberId(2), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
 
         manager.removePeer(new MemberId(1));
         manager.addPeer(new MemberId(2), List.of(NOWHERE));
-        manager.introduced(new MemberId(3), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.introduced(new MemberId(4), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
-        manager.introduced(new MemberId(5), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(new MemberId(3), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(new MemberId(4), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(new MemberId(5), List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
 
         assertThat(manager.status().peers())
                 .extracting(status -> status.id().value())
@@ -368,9 +368,9 @@ class PeerManagerTest {
                                 .join(),
                         16));
 
-        manager.introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(REMOTE, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
 
-        assertThat(manager.find(REMOTE)).isPresent();
+        assertThat(manager.peers().find(REMOTE)).isPresent();
     }
 
     @Test
@@ -400,11 +400,11 @@ class PeerManagerTest {
     void shouldRefuseToStartWhenItWasStartedOrClosed() {
         manager.start();
         assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("started before");
-        assertThat(manager.isRunning()).isTrue();
+        assertThat(manager.peers().isRunning()).isTrue();
 
         manager.close();
         assertThatIllegalStateException().isThrownBy(manager::start).withMessageContaining("closed before");
-        assertThat(manager.isRunning()).isFalse();
+        assertThat(manager.peers().isRunning()).isFalse();
     }
 
     @Test
@@ -484,7 +484,7 @@ class PeerManagerTest {
         manager.close();
         manager.addPeer(OTHER, List.of(NOWHERE));
         manager.addRemote(OTHER, List.of(NOWHERE));
-        manager.introduced(OTHER, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
+        manager.peers().introduced(OTHER, List.of(URI.create("http://10.0.0.2:2380")), Dialect.PUSH);
         manager.removePeer(REMOTE);
 
         assertThat(manager.status().peers()).isEmpty();

@@ -28,8 +28,8 @@ class RequiredChecksumsTest extends DialFixture {
 
         assertThatThrownBy(() -> manager.addPeer(REMOTE, List.of(peer.url()), Dialect.ETCD))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("checksums are on, but peer b2 has etcd's dialect, which has none");
-        assertThat(manager.all()).isEmpty();
+                .hasMessage("cannot add peer b2: checksums are required, but etcd's dialect has none");
+        assertThat(manager.peers().all()).isEmpty();
     }
 
     @Test

@@ -1,0 +1,349 @@
+package dev.rafthttp.internal.client;
+
+import dev.rafthttp.Checksums;
+import dev.rafthttp.Dialect;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.net.PeerUrls;
+import dev.rafthttp.internal.peer.Peer;
+import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.peer.PeerRegistry;
+import dev.rafthttp.internal.peer.UrlPicker;
+import dev.rafthttp.internal.relay.StreamCoupler;
+import dev.rafthttp.internal.snapshot.SnapshotScheduler;
+import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.tls.PeerTls;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The peers and remotes of one transport.
+ *
+ * <p>Thread-safe. The table's lock guards membership changes; lookups take no lock. Peers are started and closed
+ * outside the lock, because they call user code.
+ */
+public final class PeerTable implements PeerRegistry {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerTable.class);
+
+    private final PeerEnvironment environment;
+    private final TransportConfig config;
+    private final PeerHttpClient http;
+    private final SnapshotScheduler snapshotScheduler;
+    private final RequestHeaders headers;
+    private final LogLimiter remoteLog;
+    private final UUID instance = UUID.randomUUID();
+    private final Map<MemberId, PeerConnections> peers = new ConcurrentHashMap<>();
+
+    /** Remotes that were added on their own request. They count toward a limit, and expire when idle. */
+    private final Set<MemberId> introduced = new HashSet<>();
+
+    /** Removed members, which the default remote policy rejects. */
+    private final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
+
+    private final AtomicInteger receiveEpoch = new AtomicInteger();
+    private volatile State state = State.NEW;
+    private volatile List<URI> advertisedUrls = List.of();
+    private boolean receiving = true;
+
+    private enum State {
+        NEW,
+        RUNNING,
+        CLOSED
+    }
+
+    PeerTable(PeerEnvironment environment, PeerHttpClient http, SnapshotScheduler snapshotScheduler) {
+        this.environment = environment;
+        this.http = http;
+        this.snapshotScheduler = snapshotScheduler;
+        config = environment.config();
+        headers = new RequestHeaders(environment, instance);
+        remoteLog = new LogLimiter(environment.scheduler()::nanoTime);
+        advertise(config.peerUrls());
+    }
+
+    /** Starts the HTTP client and the existing peers. Peers that are added later start immediately. */
+    void start() {
+        startClient().forEach(PeerConnections::start);
+    }
+
+    private synchronized List<PeerConnections> startClient() {
+        if (state != State.NEW) {
+            throw new IllegalStateException("the transport of member " + config.memberId() + " is " + state);
+        }
+        try {
+            http.start();
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot start the HTTP client", e);
+        }
+        state = State.RUNNING;
+        return List.copyOf(peers.values());
+    }
+
+    @Nullable
+    PeerConnections get(MemberId id) {
+        return peers.get(id);
+    }
+
+    Peer require(MemberId id) {
+        return find(id).orElseThrow(() -> new IllegalArgumentException("member " + id + " is not a peer"));
+    }
+
+    void add(MemberId id, List<URI> urls, Dialect dialect, boolean remote) {
+        validate(id, urls, dialect);
+        removed.remove(id);
+        if (!isKept(id, remote)) {
+            PeerConnections added = connect(id, urls, dialect, remote);
+            activate(added, insert(added));
+        }
+    }
+
+    private void validate(MemberId id, List<URI> urls, Dialect dialect) {
+        if (id.equals(config.memberId())) {
+            throw new IllegalArgumentException("cannot add peer " + id + ": it is the local member");
+        }
+        PeerUrls.check(urls);
+        // A relay always uses etcd's dialect with its local member. Its checksum setting applies to the uplinks.
+        if (dialect == Dialect.ETCD
+                && config.checksums() == Checksums.ON
+                && environment.coupler().equals(StreamCoupler.NONE)) {
+            throw new IllegalArgumentException(
+                    "cannot add peer " + id + ": checksums are required, but etcd's dialect has none");
+        }
+    }
+
+    private PeerConnections connect(MemberId id, List<URI> urls, Dialect dialect, boolean remote) {
+        return new PeerConnections(environment, http.jetty(), headers, snapshotScheduler, id, urls, dialect, remote);
+    }
+
+    /**
+     * Returns whether an existing entry takes precedence over a new one. A peer replaces any remote, and any entry
+     * replaces an introduced remote.
+     */
+    private synchronized boolean isKept(MemberId id, boolean remote) {
+        PeerConnections present = peers.get(id);
+        return present != null
+                && !introduced.contains(id)
+                && (remote || !present.peer().isRemote());
+    }
+
+    private record Insertion(
+            boolean succeeded, boolean running, @Nullable PeerConnections replaced) {}
+
+    private synchronized Insertion insert(PeerConnections added) {
+        Peer peer = added.peer();
+        if (state == State.CLOSED || isKept(peer.id(), peer.isRemote())) {
+            return new Insertion(false, false, null);
+        }
+        introduced.remove(peer.id());
+        if (!receiving) {
+            // Calls no user code, because a new peer has neither streams nor a backlog.
+            peer.stopReceiving();
+        }
+        return new Insertion(true, state == State.RUNNING, peers.put(peer.id(), added));
+    }
+
+    /** Runs outside the lock. Starting a peer that was closed concurrently has no effect. */
+    private static void activate(PeerConnections added, Insertion insertion) {
+        if (!insertion.succeeded) {
+            return;
+        }
+        if (insertion.replaced != null) {
+            insertion.replaced.close();
+        }
+        if (insertion.running) {
+            added.start();
+        }
+        Peer peer = added.peer();
+        LOG.info(
+                "added {} {} at {}",
+                peer.isRemote() ? "remote" : "peer",
+                peer.id(),
+                peer.urls().urls());
+    }
+
+    void update(MemberId id, List<URI> urls) {
+        List<URI> checked = PeerUrls.check(urls);
+        boolean changed;
+        synchronized (this) {
+            UrlPicker current = require(id).urls();
+            changed = !current.urls().equals(checked);
+            if (changed) {
+                current.update(checked);
+            }
+        }
+        if (changed) {
+            LOG.info("updated the URLs of peer {} to {}", id, checked);
+        }
+        // Even if the URLs are unchanged: the name to which the peer's certificate is bound may have changed.
+        Optional.ofNullable(peers.get(id)).ifPresent(PeerConnections::closeUntrusted);
+    }
+
+    void remove(MemberId id) {
+        PeerConnections present;
+        synchronized (this) {
+            removed.add(id);
+            introduced.remove(id);
+            present = peers.remove(id);
+        }
+        if (present != null) {
+            present.close();
+            LOG.info("removed peer {}", id);
+        }
+    }
+
+    @Override
+    public Optional<Peer> find(MemberId id) {
+        return Optional.ofNullable(peers.get(id)).map(PeerConnections::peer);
+    }
+
+    @Override
+    public List<Peer> all() {
+        return peers.values().stream()
+                .map(PeerConnections::peer)
+                .sorted(Comparator.comparing(Peer::id))
+                .toList();
+    }
+
+    @Override
+    public boolean isRunning() {
+        return state == State.RUNNING;
+    }
+
+    @Override
+    public UUID instance() {
+        return instance;
+    }
+
+    @Override
+    public int receiveEpoch() {
+        return receiveEpoch.get();
+    }
+
+    @Override
+    public List<URI> advertisedUrls() {
+        return advertisedUrls;
+    }
+
+    public void advertise(List<URI> urls) {
+        advertisedUrls = List.copyOf(urls);
+        headers.advertise(urls);
+    }
+
+    void stopReceiving() {
+        receiveEpoch.incrementAndGet();
+        setReceiving(false).forEach(each -> each.peer().stopReceiving());
+    }
+
+    void startReceiving() {
+        setReceiving(true).forEach(each -> each.startReceiving(isRunning()));
+    }
+
+    /** Returns the existing peers. Peers that are added later inherit the new value. */
+    private synchronized List<PeerConnections> setReceiving(boolean value) {
+        receiving = value;
+        return List.copyOf(peers.values());
+    }
+
+    void renewStreams(PeerTls tls) {
+        // Each of the two streams may delay its renewal by a quarter of the renewal period.
+        Duration within = tls.renewalStep().multipliedBy(2);
+        peers.values().forEach(PeerConnections::closeUntrusted);
+        peers.values().forEach(each -> each.dialers().renew(within));
+    }
+
+    @Override
+    public boolean introduced(MemberId id, List<URI> urls, Dialect dialect) {
+        if (mayIntroduce(id) && isAllowed(id, urls)) {
+            addIntroduced(id, urls, dialect);
+        }
+        synchronized (this) {
+            return !introduced.contains(id) || require(id).urls().urls().equals(urls);
+        }
+    }
+
+    @Override
+    public void advertised(Peer peer, List<URI> urls) {
+        if (!urls.isEmpty() && (urls.stream().anyMatch(peer.urls().urls()::contains) || isAllowed(peer.id(), urls))) {
+            peer.urls().advertised(urls);
+        }
+    }
+
+    /** Calls the user's policy, so the lock must not be held. */
+    private boolean isAllowed(MemberId id, List<URI> urls) {
+        try {
+            return config.remotePolicy().map(policy -> policy.allows(id, urls)).orElseGet(() -> !removed.contains(id));
+        } catch (RuntimeException | Error e) {
+            FatalErrors.report(e);
+            if (remoteLog.acquire() >= 0) {
+                LOG.error("remote policy failed; rejecting member {}", id, e);
+            }
+            return false;
+        }
+    }
+
+    private void addIntroduced(MemberId id, List<URI> urls, Dialect dialect) {
+        PeerConnections added = connect(id, urls, dialect, true);
+        Insertion insertion;
+        synchronized (this) {
+            if (!mayIntroduce(id)) {
+                return;
+            }
+            insertion = insert(added);
+            introduced.add(id);
+        }
+        activate(added, insertion);
+        added.whenIdle(config.timers().remoteIdleTime(), () -> expire(added));
+    }
+
+    private synchronized boolean mayIntroduce(MemberId id) {
+        if (state == State.CLOSED || id.equals(config.memberId()) || peers.containsKey(id)) {
+            return false;
+        }
+        int limit = config.capacities().maxRemotes();
+        if (introduced.size() >= limit && remoteLog.acquire() >= 0) {
+            LOG.warn("cannot accept member {} as a remote: the limit of {} is reached; add it as a peer", id, limit);
+        }
+        return introduced.size() < limit;
+    }
+
+    private void expire(PeerConnections remote) {
+        MemberId id = remote.peer().id();
+        synchronized (this) {
+            if (!peers.remove(id, remote)) {
+                return;
+            }
+            introduced.remove(id);
+        }
+        remote.close();
+        environment.received().forget(id);
+        LOG.info("removed idle remote {}", id);
+    }
+
+    void close() {
+        List<PeerConnections> all;
+        synchronized (this) {
+            state = State.CLOSED;
+            all = List.copyOf(peers.values());
+        }
+        all.forEach(PeerConnections::close);
+    }
+
+    @Override
+    public String toString() {
+        return "peers of member " + config.memberId() + ", " + state + ": " + new TreeSet<>(peers.keySet());
+    }
+}
