@@ -4,8 +4,10 @@ import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Carries Raft messages between this member and its peers; etcd's {@code rafthttp.Transporter}. It decides nothing
@@ -113,6 +115,25 @@ public interface RaftTransport extends AutoCloseable {
 
     /** The present limit for snapshots in bytes per second; 0 if there is none. */
     long snapshotRate();
+
+    /**
+     * Replaces the set of peers. Call it with the complete membership whenever Raft applies a configuration change or a
+     * snapshot. New members are added, changed URLs are updated, and unlisted peers are removed. Unchanged peers keep
+     * their connections, and unlisted remotes are not affected.
+     *
+     * <p>Known members keep their dialect, and new ones use the builder's. Must not be called concurrently with other
+     * methods that add or remove peers.
+     *
+     * @param members the peer URLs of each member. An entry for the local member is ignored
+     * @throws IllegalArgumentException if {@link #addPeer} would reject an entry. The peers are then unchanged
+     */
+    void setPeers(Map<MemberId, List<URI>> members);
+
+    /**
+     * Replaces the set of peers like {@link #setPeers(Map)}, with a dialect for each member. A peer whose dialect
+     * changes is removed and added again.
+     */
+    void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects);
 
     /**
      * Adds a peer with the configured dialect, and begins to dial it. Does nothing if the peer has already been added.

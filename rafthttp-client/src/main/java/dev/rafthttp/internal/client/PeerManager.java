@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -177,6 +178,16 @@ public class PeerManager implements RaftTransport, StreamControl {
                     to,
                     suppressed);
         }
+    }
+
+    @Override
+    public void setPeers(Map<MemberId, List<URI>> members) {
+        setPeers(members, id -> peers.find(id).map(Peer::dialect).orElse(config.peerDialect()));
+    }
+
+    @Override
+    public void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
+        peers.set(members, dialects);
     }
 
     @Override

@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,6 +111,26 @@ public final class PeerTable implements PeerRegistry {
             PeerConnections added = connect(id, urls, dialect, remote);
             activate(added, insert(added));
         }
+    }
+
+    /** Applies the differences between the current peers and {@code members}. Unlisted remotes are kept. */
+    void set(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects) {
+        Map<MemberId, List<URI>> wanted = new TreeMap<>(members);
+        wanted.remove(config.memberId());
+        wanted.forEach((id, urls) -> validate(id, urls, dialects.apply(id)));
+        for (Peer peer : all()) {
+            if (peer.isRemote()) {
+                continue;
+            }
+            List<URI> urls = wanted.get(peer.id());
+            // A peer's dialect is fixed, so a peer with a new dialect is replaced.
+            if (urls == null || peer.dialect() != dialects.apply(peer.id())) {
+                remove(peer.id());
+            } else if (!peer.urls().urls().equals(urls)) {
+                update(peer.id(), urls);
+            }
+        }
+        wanted.forEach((id, urls) -> add(id, urls, dialects.apply(id), false));
     }
 
     private void validate(MemberId id, List<URI> urls, Dialect dialect) {

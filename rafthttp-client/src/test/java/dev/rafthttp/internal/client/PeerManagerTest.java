@@ -12,6 +12,7 @@ import static dev.rafthttp.internal.client.Transports.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.Dialect;
@@ -192,6 +193,60 @@ class PeerManagerTest {
                 .isThrownBy(() -> manager.resume(REMOTE))
                 .withMessageContaining("b2");
         manager.removePeer(REMOTE);
+    }
+
+    @Test
+    void shouldAddUpdateAndRemovePeersWhenPeerSetChanges() {
+        MemberId added = MemberId.parse("e4");
+        MemberId remote = MemberId.parse("f5");
+        manager.addPeer(REMOTE, List.of(peer.url()), Dialect.ETCD);
+        manager.addPeer(OTHER, List.of(peer.url()));
+        manager.addRemote(remote, List.of(peer.url()));
+
+        manager.setPeers(Map.of(LOCAL, List.of(NOWHERE), REMOTE, List.of(NOWHERE), added, List.of(peer.url())));
+
+        assertThat(manager.status().peers())
+                .extracting(PeerStatus::id, PeerStatus::urls, PeerStatus::dialect, PeerStatus::remote)
+                .containsExactly(
+                        tuple(REMOTE, List.of(NOWHERE), Dialect.ETCD, false),
+                        tuple(added, List.of(peer.url()), Dialect.PUSH, false),
+                        tuple(remote, List.of(peer.url()), Dialect.PUSH, true));
+    }
+
+    @Test
+    void shouldReplacePeerAndRemoteWhenPeerSetHasNewDialect() {
+        manager.addPeer(REMOTE, List.of(NOWHERE));
+        manager.addRemote(OTHER, List.of(NOWHERE));
+
+        manager.setPeers(Map.of(REMOTE, List.of(NOWHERE), OTHER, List.of(NOWHERE)), id -> Dialect.ETCD);
+
+        assertThat(manager.status().peers())
+                .extracting(PeerStatus::dialect, PeerStatus::remote)
+                .containsExactly(tuple(Dialect.ETCD, false), tuple(Dialect.ETCD, false));
+    }
+
+    @Test
+    void shouldKeepPeerAndLogNothingWhenUrlsAreUnchanged() {
+        manager.addPeer(REMOTE, List.of(peer.url()));
+        Object before = manager.peers().require(REMOTE);
+        try (LogLines log = LogLines.of(PeerTable.class)) {
+            manager.setPeers(Map.of(REMOTE, List.of(peer.url())));
+            manager.updatePeer(REMOTE, List.of(peer.url()));
+            manager.updatePeer(REMOTE, List.of(NOWHERE));
+
+            assertThat(log.texts()).containsExactly("updated the URLs of peer b2 to [" + NOWHERE + "]");
+        }
+        assertThat(manager.peers().require(REMOTE)).isSameAs(before);
+    }
+
+    @Test
+    void shouldChangeNothingWhenPeerSetHasInvalidUrl() {
+        manager.addPeer(REMOTE, List.of(peer.url()));
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> manager.setPeers(Map.of(OTHER, List.of(URI.create("ftp://d3:21")))));
+
+        assertThat(manager.status().peers()).extracting(PeerStatus::id).containsExactly(REMOTE);
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The peers of this member. At first they are those of the options, with the changes that were made at run time and
@@ -74,7 +75,7 @@ public final class Peers {
             peers.remove(id.value());
             removed.add(id);
         }
-        all().forEach(peer -> transport.addPeer(peer.id(), peer.urls(), peer.dialect()));
+        updateTransport();
     }
 
     public boolean isPeer(long id) {
@@ -122,7 +123,8 @@ public final class Peers {
             checkNumber(peers.size() + 1);
         }
         commit(changes.with(peer.id(), peer));
-        set(peer);
+        peers.put(peer.id().value(), peer);
+        updateTransport();
     }
 
     /**
@@ -133,7 +135,8 @@ public final class Peers {
     synchronized void remove(MemberId id) {
         commit(changes.without(id));
         if (removed.add(id)) {
-            forget(id);
+            peers.remove(id.value());
+            transport.removePeer(id);
         }
     }
 
@@ -164,15 +167,12 @@ public final class Peers {
         // This comes first: otherwise a removed member would for a moment be told that it is unknown, and not that it
         // is removed.
         removed.addAll(allRemoved);
-        for (NodePeer peer : all()) {
-            if (!byId.containsKey(peer.id())) {
-                forget(peer.id());
-            }
-        }
+        peers.values().removeIf(peer -> !byId.containsKey(peer.id()));
         // A removed member may be a remote.
         allRemoved.forEach(transport::removePeer);
         removed.retainAll(allRemoved);
-        others.forEach(this::set);
+        others.forEach(peer -> peers.put(peer.id().value(), peer));
+        updateTransport();
     }
 
     private void commit(ChangesFile.Changes<NodePeer> next) {
@@ -204,22 +204,9 @@ public final class Peers {
         return peer;
     }
 
-    private void set(NodePeer peer) {
-        MemberId id = peer.id();
-        NodePeer before = peers.put(id.value(), peer);
-        if (before == null || before.dialect() != peer.dialect()) {
-            // The dialect, and with it the side that dials, cannot change after a peer has been added.
-            if (before != null) {
-                transport.removePeer(id);
-            }
-            transport.addPeer(id, peer.urls(), peer.dialect());
-        } else if (!before.urls().equals(peer.urls())) {
-            transport.updatePeer(id, peer.urls());
-        }
-    }
-
-    private void forget(MemberId id) {
-        peers.remove(id.value());
-        transport.removePeer(id);
+    private void updateTransport() {
+        transport.setPeers(
+                all().stream().collect(Collectors.toMap(NodePeer::id, NodePeer::urls)),
+                id -> find(id).orElseThrow().dialect());
     }
 }
