@@ -41,14 +41,13 @@ public interface RaftTransport extends AutoCloseable {
     void send(Envelope envelope);
 
     /**
-     * Sends a message of {@link Envelope#NO_GROUP} to the member in its {@code to} field, as {@link #send(Envelope)}
-     * does. A message with {@code to = 0} is ignored, as in etcd.
+     * Sends a message of {@link Envelope#NO_GROUP} to the member in its {@code to} field, like {@link #send(Envelope)}.
+     * ID 0 is handled like the local member: the message is dropped and counted.
      */
-    default void send(Message message) {
-        if (message.getTo() != 0) {
-            send(Envelope.of(message));
-        }
-    }
+    void send(Message message);
+
+    /** Sends messages of {@link Envelope#NO_GROUP} like {@link #sendAll}, addressed as in {@link #send(Message)}. */
+    void send(List<Message> messages);
 
     /**
      * Sends messages in order, each as {@link #send(Envelope)} does, but queues all of them before it flushes each lane

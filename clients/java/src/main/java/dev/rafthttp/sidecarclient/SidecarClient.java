@@ -112,9 +112,8 @@ public final class SidecarClient implements AutoCloseable {
      * client is disconnected, or if 4,096 messages or 32 MiB are queued for the peer.
      */
     public void send(Message message) {
-        if (message.getTo() != 0) {
-            send(Envelope.of(message));
-        }
+        // The sidecar drops and counts messages to ID 0, which is not a valid MemberId.
+        send(message.getTo() == 0 ? new Envelope(sidecar.member(), Envelope.NO_GROUP, message) : Envelope.of(message));
     }
 
     /**

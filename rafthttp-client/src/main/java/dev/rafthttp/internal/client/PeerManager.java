@@ -89,6 +89,23 @@ public class PeerManager implements RaftTransport, StreamControl {
     }
 
     @Override
+    public void send(Message message) {
+        send(address(message));
+    }
+
+    @Override
+    public void send(List<Message> messages) {
+        sendAll(messages.stream().map(this::address).toList());
+    }
+
+    /** ID 0 is not a valid {@link MemberId}, so its messages are dropped and counted under the local member. */
+    private Envelope address(Message message) {
+        return message.getTo() == 0
+                ? new Envelope(config.memberId(), Envelope.NO_GROUP, message)
+                : Envelope.of(message);
+    }
+
+    @Override
     public boolean enqueue(Envelope envelope) {
         PeerConnections to = peers.get(envelope.peer());
         if (to == null) {
@@ -170,14 +187,11 @@ public class PeerManager implements RaftTransport, StreamControl {
             environment.reports().dropped(to, envelope.group(), DropReason.UNKNOWN_PEER);
         }
         environment.listeners().droppedForUnknown(to, envelope.group(), type);
-        long suppressed = unknownPeerLog.acquire();
-        if (suppressed >= 0) {
-            LOG.warn(
-                    "dropped {} to member {}, which is not a peer; {} more to unknown members since the last such line",
-                    LogText.typeIn(envelope.group(), type),
-                    to,
-                    suppressed);
-        }
+        unknownPeerLog.warn(
+                LOG,
+                "dropped {} to {}",
+                LogText.typeIn(envelope.group(), type),
+                to.equals(config.memberId()) ? "the local member or ID 0" : "unknown peer " + to);
     }
 
     @Override

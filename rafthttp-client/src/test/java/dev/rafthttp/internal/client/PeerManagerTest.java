@@ -46,6 +46,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerManagerTest {
     private static final String NO_CONTENT = "HTTP/1.1 204 No Content\r\nX-Etcd-Cluster-ID: c1\r\n\r\n";
@@ -107,13 +108,18 @@ class PeerManagerTest {
         assertThat(reports.threads()).doesNotContain(Thread.currentThread());
     }
 
-    @Test
-    void shouldIgnoreAMessageWhenItIsToNobody() {
+    @ParameterizedTest
+    @ValueSource(longs = {0, 0xa1})
+    void shouldDropAndCountMessagesToLocalMemberOrIdZero(long to) {
         startWithPeer();
+        try (LogLines log = LogLines.of(PeerManager.class)) {
+            manager.send(heartbeat(1).toBuilder().setTo(to).build());
+            manager.send(List.of(snapshot(1).toBuilder().setTo(to).build()));
 
-        manager.send(heartbeat(1).toBuilder().setTo(0).build());
-
-        assertThat(dropped).isEmpty();
+            assertThat(log.texts().get(0)).startsWith("dropped MsgHeartbeat to the local member or ID 0");
+        }
+        assertThat(dropped).containsExactly("a1 MsgHeartbeat UNKNOWN_PEER", "a1 MsgSnap UNKNOWN_PEER");
+        await().untilAsserted(() -> assertThat(reports.snapshots()).containsExactly(SnapshotStatus.FAILURE));
     }
 
     @Test
