@@ -52,6 +52,15 @@ public interface RaftCallback {
     CompletionStage<Void> process(Envelope envelope) throws Exception;
 
     /**
+     * Processes a MsgSnap that was sent with {@link RaftTransport#sendSnapshot}, after the snapshot receiver has stored
+     * its data. A MsgSnap without separate data is passed to {@link #process} instead. The contract is that of {@code
+     * process}, which the default implementation calls.
+     */
+    default CompletionStage<Void> processSnapshot(Envelope snapshot) throws Exception {
+        return process(snapshot);
+    }
+
+    /**
      * Whether a member has been removed from the cluster, so that it is rejected. Called for every message, so it must
      * be fast. False unless it is overridden, and if it throws.
      */

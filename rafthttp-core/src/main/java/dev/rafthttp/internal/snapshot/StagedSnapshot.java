@@ -82,7 +82,7 @@ public final class StagedSnapshot {
 
     private CompletionStage<Void> process(Envelope snapshot) {
         try {
-            return raft.process(snapshot);
+            return raft.processSnapshot(snapshot);
         } catch (Exception | Error e) {
             return CompletableFuture.failedStage(e);
         }
