@@ -99,6 +99,10 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <configuration>
+          <!-- Puts raft.proto at the root of the jar, where build plugins look for imports. -->
+          <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
+        </configuration>
       </plugin>
     </plugins>
   </build>

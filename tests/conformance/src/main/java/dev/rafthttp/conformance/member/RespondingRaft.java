@@ -1,12 +1,13 @@
 package dev.rafthttp.conformance.member;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
 import dev.rafthttp.conformance.wire.FrameReader;
 import dev.rafthttp.conformance.wire.Frames;
 import dev.rafthttp.conformance.wire.RaftMessage;
 import dev.rafthttp.conformance.wire.Request;
 import dev.rafthttp.conformance.wire.StreamKind;
+import dev.rafthttp.raftpb.ConfChange;
+import dev.rafthttp.raftpb.ConfChangeType;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.EntryType;
 import dev.rafthttp.raftpb.MessageType;
@@ -25,7 +26,6 @@ final class RespondingRaft implements Raft {
     private static final long FIRST_INDEX = 3;
 
     private static final long FIRST_TERM = 1;
-    private static final int REMOVE = 1;
 
     private final Ids ids;
     private final SimulatedMember peer;
@@ -60,11 +60,10 @@ final class RespondingRaft implements Raft {
         if (isOtherRemoved) {
             return;
         }
-        // Encode raftpb.ConfChange (ID, type, node ID) by hand because raft.proto omits it.
-        ByteString change = UnknownFieldSet.newBuilder()
-                .addField(1, varint(FIRST_INDEX))
-                .addField(2, varint(REMOVE))
-                .addField(3, varint(ids.other()))
+        ByteString change = ConfChange.newBuilder()
+                .setId(FIRST_INDEX)
+                .setType(ConfChangeType.ConfChangeRemoveNode)
+                .setNodeId(ids.other())
                 .build()
                 .toByteString();
         byte[] entry = Entry.newBuilder()
@@ -87,10 +86,6 @@ final class RespondingRaft implements Raft {
             // The member responds before it applies the entry.
             feed.endsWithin(Duration.ofMillis(500));
         }
-    }
-
-    private static UnknownFieldSet.Field varint(long value) {
-        return UnknownFieldSet.Field.newBuilder().addVarint(value).build();
     }
 
     @Override
