@@ -1045,11 +1045,14 @@ components:
       examples: [200ms]
     SafetyReport:
       type: object
-      required: [messages, count, violations]
+      required: [messages, checked, count, violations]
       additionalProperties: false
       properties:
         messages:
-          description: The number of messages that were checked.
+          description: The number of messages that were observed.
+          $ref: "#/components/schemas/Count"
+        checked:
+          description: The number of messages to which a rule applied. If it is 0, the absence of violations proves nothing.
           $ref: "#/components/schemas/Count"
         count:
           description: The number of violations.
@@ -1379,6 +1382,9 @@ components:
         state:
           type: string
           enum: [unknown, led, quiet, leaderless]
+        uninterpreted:
+          description: The number of messages observed, if none of them revealed any Raft state.
+          $ref: "#/components/schemas/Count"
         leader:
           description: Present in the state `led`, and in `quiet` unless it has stepped down.
           $ref: "#/components/schemas/Id"

@@ -113,4 +113,13 @@ class CheckCommandTest {
         assertThat(out.toString(StandardCharsets.UTF_8).replaceAll(" +", " "))
                 .contains("in group 8, term 5 has two leaders, 2 and 1", "safety violations: 1");
     }
+
+    @Test
+    void shouldExitWithStatusFourWhenNoMessageCanBeChecked(@TempDir Path directory) throws IOException {
+        Path trace = Files.writeString(directory.resolve("opaque"), LINE.formatted("MsgProp", 1));
+
+        assertThat(run("check", trace.toString())).isEqualTo(4);
+        assertThat(out.size()).isZero();
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("cannot check any of the 1 messages");
+    }
 }

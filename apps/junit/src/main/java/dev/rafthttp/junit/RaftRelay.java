@@ -291,6 +291,9 @@ public final class RaftRelay implements BeforeAllCallback, AfterEachCallback, Af
     public void afterEach(ExtensionContext context) {
         heal();
         SafetyReport safety = safety();
+        if (safety.isInconclusive()) {
+            context.publishReportEntry("rafthttp.safety", "not checked: cannot interpret the members' messages");
+        }
         long newViolations = safety.count() - violationsBefore;
         violationsBefore = safety.count();
         String diagnostics = "Reproduce the faults with -D" + SEED + "=" + seed + ". Recent messages:\n" + messages;

@@ -27,8 +27,12 @@ final class GroupChecker {
         log = new SharedLog(violations, limits.entries, limits.segment);
     }
 
-    /** @param checksums the entry checksums if the message is a MsgApp */
-    void check(Message message, int[] checksums, Seen seen) {
+    /**
+     * Returns false if no rule applies to the message's type.
+     *
+     * @param checksums the entry checksums if the message is a MsgApp
+     */
+    boolean check(Message message, int[] checksums, Seen seen) {
         switch (message.getType()) {
             case MsgApp, MsgHeartbeat -> {
                 Term term = leader(seen);
@@ -45,8 +49,10 @@ final class GroupChecker {
             case MsgSnap -> snapshot(message.getSnapshot().getMetadata(), seen);
             default -> {
                 // Other message types assert nothing that another message could contradict.
+                return false;
             }
         }
+        return true;
     }
 
     private Term leader(Seen seen) {

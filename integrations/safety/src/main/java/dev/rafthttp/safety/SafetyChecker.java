@@ -35,6 +35,7 @@ public final class SafetyChecker {
     private final Map<Long, GroupChecker> groups = new LinkedHashMap<>(16, 0.75f, true);
 
     private long messages;
+    private long checked;
 
     /**
      * Creates a checker with an empty history.
@@ -77,7 +78,9 @@ public final class SafetyChecker {
             // Messages without a term are forwarded for other members or assert nothing.
             if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
                 violations.enterGroup(group);
-                of(group).check(message, checksums, Seen.of(message, timeMillis));
+                if (of(group).check(message, checksums, Seen.of(message, timeMillis))) {
+ checked++;
+}
             }
             pending = violations.drainPending();
         }
@@ -101,7 +104,7 @@ public final class SafetyChecker {
 
     /** Returns the violations found so far. */
     public synchronized SafetyReport report() {
-        return violations.report(messages);
+        return violations.report(messages, checked);
     }
 
     /**
@@ -113,11 +116,12 @@ public final class SafetyChecker {
         single = new GroupChecker(GroupChecker.Limits.large(entries), violations);
         groups.clear();
         messages = 0;
+        checked = 0;
     }
 
     @Override
     public synchronized String toString() {
         return "safety checker, " + messages + " messages, "
-                + violations.report(messages).count() + " violations";
+                + report().count() + " violations";
     }
 }

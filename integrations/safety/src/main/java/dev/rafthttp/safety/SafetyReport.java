@@ -5,8 +5,17 @@ import java.util.List;
 /**
  * The results of a {@link SafetyChecker}.
  *
- * @param messages the number of messages checked
+ * @param messages the number of messages observed
+ * @param checked the number of those messages to which a rule applied
  * @param count the number of distinct violations
  * @param violations the earliest violations, in detection order
  */
-public record SafetyReport(long messages, long count, List<SafetyViolation> violations) {}
+public record SafetyReport(long messages, long checked, long count, List<SafetyViolation> violations) {
+    /**
+     * Returns whether messages were observed but none could be checked, for example because they wrap another format.
+     * The absence of violations then proves nothing.
+     */
+    public boolean isInconclusive() {
+        return messages > 0 && checked == 0;
+    }
+}

@@ -73,7 +73,7 @@ final class Violations {
         return drained;
     }
 
-    SafetyReport report(long messages) {
-        return new SafetyReport(messages, count, List.copyOf(kept));
+    SafetyReport report(long messages, long checked) {
+        return new SafetyReport(messages, checked, count, List.copyOf(kept));
     }
 }

@@ -348,7 +348,7 @@ class SafetyCheckerTest {
         checker.forget();
         saw(heartbeat(B, C, 2, 0));
 
-        assertThat(checker.report()).isEqualTo(new SafetyReport(1, 0, List.of()));
+        assertThat(checker.report()).isEqualTo(new SafetyReport(1, 1, 0, List.of()));
         assertThat(violations).hasSize(1);
     }
 
@@ -405,5 +405,15 @@ class SafetyCheckerTest {
         leadsGroup(1, 3);
 
         assertThat(violations).extracting(SafetyViolation::group).containsExactly(2L, 3L, 0L);
+    }
+
+    @Test
+    void shouldBeInconclusiveUntilRuleApplies() {
+        saw(heartbeat(A, B, 0, 0));
+        saw(heartbeat(A, B, 2, 0).setType(MessageType.MsgProp));
+        assertThat(checker.report().isInconclusive()).isTrue();
+
+        saw(heartbeat(A, B, 2, 0));
+        assertThat(checker.report().isInconclusive()).isFalse();
     }
 }

@@ -26,6 +26,9 @@ public final class Diagnosis {
     /** Shorter lags are usually transient. Matches the threshold of the RafthttpFollowerLags alert. */
     private static final double MAX_LAG_SECONDS = 5;
 
+    /** Raft may start with a few messages that reveal no state, such as forwarded proposals. */
+    private static final long MIN_UNINTERPRETED = 100;
+
     private final Function<MemberId, String> names;
     private final Map<Kind, List<String>> found = new EnumMap<>(Kind.class);
 
@@ -48,7 +51,8 @@ public final class Diagnosis {
         SLOW_LINK(false),
         LIMITS_DIFFER(false),
         NO_NODE(false),
-        LEADER_SILENT(false);
+        LEADER_SILENT(false),
+        UNINTERPRETED(false);
 
         private final boolean critical;
 
@@ -115,6 +119,10 @@ public final class Diagnosis {
             add(Kind.NO_LEADER, "No leader for " + silence);
         } else if (raft.state() == State.QUIET && raft.groups().isEmpty()) {
             add(Kind.LEADER_SILENT, "No message from a leader for " + silence);
+        }
+        long uninterpreted = raft.uninterpreted().orElse(0L);
+        if (uninterpreted >= MIN_UNINTERPRETED) {
+            add(Kind.UNINTERPRETED, "Cannot interpret " + uninterpreted + " messages: leader, quorum, lag and safety are not monitored");
         }
         raft.quorum()
                 .filter(quorum -> quorum.tolerates() < 0)

@@ -43,6 +43,8 @@ public final class RaftObserver {
     private final ObservedGroup single;
     private final GroupTable groups = new GroupTable();
     private final LongAdder untracked = new LongAdder();
+    private final LongAdder uninterpreted = new LongAdder();
+    private volatile boolean hasInterpreted;
     private volatile Optional<Set<MemberId>> knownVoters = Optional.empty();
 
     /** @param self the local member, or empty if the process relays for all members */
@@ -66,7 +68,12 @@ public final class RaftObserver {
      */
     public void observe(long group, long from, long to, Message message) {
         if (from == 0 || to == 0 || !ObservedGroup.isInformative(message)) {
+            uninterpreted.increment();
             return;
+        }
+        // Reading first avoids a contended write for each message.
+        if (!hasInterpreted) {
+            hasInterpreted = true;
         }
         long now = clock.getAsLong();
         ObservedGroup observed = group == 0 ? single : groups.find(group);
@@ -107,6 +114,7 @@ public final class RaftObserver {
         boolean hasCommit = group.commit() > 0;
         return new RaftStatus(
                 group.state(),
+                Optional.of(uninterpreted.sum()).filter(count -> count > 0 && !hasInterpreted),
                 group.leader().filter(any -> group.hasLeader()),
                 group.leader().filter(any -> !group.hasLeader()),
                 Optional.of(group.silentSeconds()).filter(any -> isKnown && !isLed),

@@ -12,6 +12,7 @@ import java.util.Optional;
  * The {@code raft} object in {@code GET /v1/status}. Values that cannot be inferred are empty. The components up to
  * {@code followers} describe group 0. See docs/reference/raft-status.md for the field definitions.
  *
+ * @param uninterpreted the number of messages observed, if none of them revealed any Raft state
  * @param lastLeader the previous leader, while there is no current leader
  * @param silentSeconds the time since the last leader message, unless the state is {@code led}
  * @param elections the elections in all groups, newest first
@@ -20,6 +21,7 @@ import java.util.Optional;
  */
 public record RaftStatus(
         State state,
+        Optional<Long> uninterpreted,
         Optional<MemberId> leader,
         Optional<MemberId> lastLeader,
         Optional<Double> silentSeconds,

@@ -89,8 +89,12 @@ public final class SafetyWatch {
         all.addAll(checker.map(checked -> List.of(Collectors.counter(
                         "rafthttp_safety_violations_total",
                         "Violations of Raft's safety properties",
-                        counter -> counts.forEach(
-                                (property, violations) -> counter.add(violations.sum(), property.label())),
+                        counter -> {
+                            // Zero violations would look healthy although nothing was checked.
+                            if (!checked.report().isInconclusive()) {
+                                counts.forEach((property, violations) -> counter.add(violations.sum(), property.label()));
+                            }
+                        },
                         "property")))
                 .orElse(List.of()));
         return all;

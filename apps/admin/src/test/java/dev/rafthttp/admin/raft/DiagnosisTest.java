@@ -112,4 +112,16 @@ class DiagnosisTest extends ObserverFixture {
         assertThat(problems())
                 .startsWith("No quorum: 1 of 3 voters connected", "b is not responding", "c is not responding");
     }
+
+    @Test
+    void shouldWarnWhileMessagesRevealNoRaftState() {
+        for (int i = 0; i < 100; i++) {
+            send(A, B, message(MsgHeartbeat, 0));
+        }
+        assertThat(problems())
+                .containsExactly("Cannot interpret 100 messages: leader, quorum, lag and safety are not monitored");
+
+        commit(0, A, 2, 5, B, C);
+        assertThat(observer.status().uninterpreted()).isEmpty();
+    }
 }

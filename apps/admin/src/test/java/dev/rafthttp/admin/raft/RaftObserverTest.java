@@ -50,7 +50,7 @@ class RaftObserverTest extends ObserverFixture {
 
         assertThat(Documents.line(Documents.object(observer.status())))
                 .isEqualTo(
-                        "{\"state\":\"unknown\",\"followers\":[],\"unreachable\":[],\"elections\":[],\"outages\":[]}");
+                        "{\"state\":\"unknown\",\"uninterpreted\":2,\"followers\":[],\"unreachable\":[],\"elections\":[],\"outages\":[]}");
     }
 
     @Test

@@ -25,7 +25,8 @@ import picocli.CommandLine.Parameters;
             "0:No violations found",
             "1:A file is unreadable or is not a valid trace",
             Commands.EXIT_2,
-            "3:A safety property was violated"
+            "3:A safety property was violated",
+            "4:No message could be checked"
         })
 @Examples("""
         rafthttp check trace.jsonl
@@ -33,6 +34,7 @@ import picocli.CommandLine.Parameters;
         """)
 public final class CheckCommand implements Callable<Integer> {
     private static final int EXIT_VIOLATION = 3;
+    private static final int EXIT_INCONCLUSIVE = 4;
 
     private final InputStream in;
     private final PrintStream out;
@@ -72,6 +74,11 @@ public final class CheckCommand implements Callable<Integer> {
             }
         }
         SafetyReport report = checker.report();
+        if (report.isInconclusive()) {
+            err.println("rafthttp check: cannot check any of the " + report.messages()
+                    + " messages: none is an append, heartbeat, vote or snapshot with a term");
+            return EXIT_INCONCLUSIVE;
+        }
         out.println("messages checked: " + report.messages() + ", safety violations: " + report.count());
         return report.count() == 0 ? 0 : EXIT_VIOLATION;
     }
