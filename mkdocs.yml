@@ -45,6 +45,7 @@ nav:
   - Guides:
       - Integrate:
           - guides/library.md
+          - guides/message-formats.md
           - guides/microraft.md
           - guides/your-raft-library.md
           - guides/groups.md
