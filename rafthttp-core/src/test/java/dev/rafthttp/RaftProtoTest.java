@@ -17,7 +17,11 @@ class RaftProtoTest {
     @Test
     void shouldParseHardState() throws InvalidProtocolBufferException {
         assertThat(HardState.parseFrom(ByteString.fromHex("0807100218ac02")))
-                .isEqualTo(HardState.newBuilder().setTerm(7).setVote(2).setCommit(300).build());
+                .isEqualTo(HardState.newBuilder()
+                        .setTerm(7)
+                        .setVote(2)
+                        .setCommit(300)
+                        .build());
     }
 
     @Test

@@ -65,13 +65,15 @@ class OwnFormatTest {
         receiver = member(B).snapshotReceiver(store).build(new RaftCallback() {
             @Override
             public CompletionStage<Void> process(Envelope envelope) {
-                received.add(envelope.peer() + " sent " + unwrap(envelope.message()).toStringUtf8());
+                received.add(
+                        envelope.peer() + " sent " + unwrap(envelope.message()).toStringUtf8());
                 return ACCEPTED;
             }
 
             @Override
             public CompletionStage<Void> processSnapshot(Envelope snapshot) throws IOException {
-                received.add(unwrap(snapshot.message()).toStringUtf8() + " with " + Files.readString(store.path(snapshot)));
+                received.add(
+                        unwrap(snapshot.message()).toStringUtf8() + " with " + Files.readString(store.path(snapshot)));
                 return ACCEPTED;
             }
         });
@@ -82,7 +84,8 @@ class OwnFormatTest {
         sender.setPeers(members);
         // Messages are ordered only on streams.
         await().until(() -> sender.status().peers().get(0).lanes().entrySet().stream()
-                .allMatch(lane -> lane.getKey() == Lane.PIPELINE || lane.getValue().attached()));
+                .allMatch(lane ->
+                        lane.getKey() == Lane.PIPELINE || lane.getValue().attached()));
     }
 
     private static JettyRaftTransport.Builder member(MemberId id) {
@@ -99,7 +102,9 @@ class OwnFormatTest {
     void shouldDeliverWrappedPayloadsInOrderOnEachLane() throws InterruptedException {
         for (boolean hasEntries : List.of(true, false)) {
             List<String> payloads = List.of("first", "first", "", "last");
-            sender.send(payloads.stream().map(text -> wrap(A, B, text.getBytes(UTF_8), hasEntries)).toList());
+            sender.send(payloads.stream()
+                    .map(text -> wrap(A, B, text.getBytes(UTF_8), hasEntries))
+                    .toList());
 
             for (String payload : payloads) {
                 assertThat(received.poll(30, SECONDS)).isEqualTo("1 sent " + payload);
@@ -111,10 +116,12 @@ class OwnFormatTest {
     void shouldCallProcessSnapshotOnlyWhenSnapshotHasSeparateData(@TempDir Path directory) throws Exception {
         Message snapshot = wrap(A, B, "install".getBytes(UTF_8), false).toBuilder()
                 .setType(MessageType.MsgSnap)
-                .setSnapshot(Snapshot.newBuilder().setMetadata(SnapshotMetadata.newBuilder().setTerm(3).setIndex(70)))
+                .setSnapshot(Snapshot.newBuilder()
+                        .setMetadata(SnapshotMetadata.newBuilder().setTerm(3).setIndex(70)))
                 .build();
 
-        sender.sendSnapshot(Envelope.of(snapshot), SnapshotSource.of(Files.writeString(directory.resolve("db"), "state")));
+        sender.sendSnapshot(
+                Envelope.of(snapshot), SnapshotSource.of(Files.writeString(directory.resolve("db"), "state")));
         assertThat(received.poll(30, SECONDS)).isEqualTo("install with state");
 
         sender.send(snapshot);

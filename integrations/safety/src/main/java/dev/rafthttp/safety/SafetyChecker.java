@@ -79,8 +79,8 @@ public final class SafetyChecker {
             if (message.getFrom() != 0 && message.getTo() != 0 && message.getTerm() > 0) {
                 violations.enterGroup(group);
                 if (of(group).check(message, checksums, Seen.of(message, timeMillis))) {
- checked++;
-}
+                    checked++;
+                }
             }
             pending = violations.drainPending();
         }
@@ -121,7 +121,6 @@ public final class SafetyChecker {
 
     @Override
     public synchronized String toString() {
-        return "safety checker, " + messages + " messages, "
-                + report().count() + " violations";
+        return "safety checker, " + messages + " messages, " + report().count() + " violations";
     }
 }

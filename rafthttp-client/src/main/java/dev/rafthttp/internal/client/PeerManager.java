@@ -156,7 +156,8 @@ public class PeerManager implements RaftTransport, StreamControl {
     private CompletionStage<Boolean> sendSnapshot(Envelope snapshot, SnapshotSource data, boolean inline) {
         Message message = snapshot.message();
         if (message.getType() != MessageType.MsgSnap) {
-            throw new IllegalArgumentException("cannot send a " + message.getType() + " as a snapshot: it must be a MsgSnap");
+            throw new IllegalArgumentException(
+                    "cannot send a " + message.getType() + " as a snapshot: it must be a MsgSnap");
         }
         PeerConnections peer = peers.get(snapshot.peer());
         if (peer != null) {
@@ -236,7 +237,9 @@ public class PeerManager implements RaftTransport, StreamControl {
 
     @Override
     public int activePeers() {
-        return (int) peers.all().stream().filter(peer -> peer.activeSince().isPresent()).count();
+        return (int) peers.all().stream()
+                .filter(peer -> peer.activeSince().isPresent())
+                .count();
     }
 
     @Override
@@ -307,7 +310,9 @@ public class PeerManager implements RaftTransport, StreamControl {
                     .coupler()
                     .forPeer(id)
                     .dialFailed(
-                            type, new PeerUnreachableException("member " + id + " is not a peer, or the transport is not running"));
+                            type,
+                            new PeerUnreachableException(
+                                    "member " + id + " is not a peer, or the transport is not running"));
         }
     }
 

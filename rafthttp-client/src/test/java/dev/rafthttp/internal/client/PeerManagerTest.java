@@ -364,8 +364,11 @@ class PeerManagerTest {
         List<Object> asked = new ArrayList<>();
         configure(config().remotes((id, urls) -> asked.add(List.of(id, urls)) && id.equals(REMOTE), 16));
 
-        manager.peers().introduced(
-                REMOTE, List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380")), Dialect.PUSH);
+        manager.peers()
+                .introduced(
+                        REMOTE,
+                        List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380")),
+                        Dialect.PUSH);
         manager.peers().introduced(OTHER, List.of(URI.create("http://10.0.0.4:2380")), Dialect.PUSH);
 
         List<URI> urls = List.of(URI.create("http://10.0.0.2:2380"), URI.create("http://10.0.0.3:2380"));

@@ -122,7 +122,10 @@ public final class Diagnosis {
         }
         long uninterpreted = raft.uninterpreted().orElse(0L);
         if (uninterpreted >= MIN_UNINTERPRETED) {
-            add(Kind.UNINTERPRETED, "Cannot interpret " + uninterpreted + " messages: leader, quorum, lag and safety are not monitored");
+            add(
+                    Kind.UNINTERPRETED,
+                    "Cannot interpret " + uninterpreted
+                            + " messages: leader, quorum, lag and safety are not monitored");
         }
         raft.quorum()
                 .filter(quorum -> quorum.tolerates() < 0)

@@ -92,7 +92,8 @@ public final class SafetyWatch {
                         counter -> {
                             // Zero violations would look healthy although nothing was checked.
                             if (!checked.report().isInconclusive()) {
-                                counts.forEach((property, violations) -> counter.add(violations.sum(), property.label()));
+                                counts.forEach(
+                                        (property, violations) -> counter.add(violations.sum(), property.label()));
                             }
                         },
                         "property")))
