@@ -1,4 +1,4 @@
-/** The half of the transport that dials: {@link dev.rafthttp.internal.client.PeerManager}. */
+/** The outbound half of the transport. It has no public API; use {@code dev.rafthttp.server}. */
 module dev.rafthttp.client {
     requires transitive dev.rafthttp.core;
     requires org.eclipse.jetty.client;

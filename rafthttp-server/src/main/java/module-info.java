@@ -1,4 +1,4 @@
-/** The whole transport, which dials and listens: {@link dev.rafthttp.transport.JettyRaftTransport}. */
+/** The Jetty-based transport. Start with {@link dev.rafthttp.transport.JettyRaftTransport}. */
 module dev.rafthttp.server {
     requires transitive dev.rafthttp.client;
     requires transitive org.eclipse.jetty.ee11.servlet;

@@ -7,20 +7,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What anybody who reaches a member's peer port may take of it at the same time. The constructor checks it as a whole.
+ * Limits on the connections and requests that clients may use at a member's peer port.
  *
- * <p>Members and unauthenticated clients have separate limits, docs/adr/0007. A connection is an unauthenticated client's until a peer has sent a request
- * on it.
+ * <p>Members and unauthenticated clients have separate limits. A connection counts as unauthenticated until a peer has
+ * sent a request on it.
  *
- * @param connections of all members and unauthenticated clients together: 16 or more. Unauthenticated clients may have a quarter, and those of one
- *     address half of that
- * @param connectionsPerMember of one member, and so its streams and posts under way: 8 or more
- * @param headerTimeout in which the headers of a request must arrive, from its first byte on; for the first request, from the
- *     start of the connection, including a TLS handshake
- * @param bodyBytesPerSecond how fast a posted body must arrive, on average, after {@link #BODY_GRACE_PERIOD}; 0 for no minimum.
- *     Streams have no minimum
- * @param requestsPerSecond on average: from one address, of the requests that no member would send; and on one connection, of
- *     the GET requests. 1,000 may come in a row, and further ones have to wait. 0 for no limit. The posts of members have no limit
+ * @param connections the maximum total number of connections, at least 16. Unauthenticated clients may use a quarter of
+ *     them, and at most an eighth from one address
+ * @param connectionsPerMember the maximum number of connections per member, at least 8. This also limits the member's
+ *     concurrent streams and posts
+ * @param headerTimeout the time limit for a request's headers, measured from its first byte. For the first request, it
+ *     is measured from the start of the connection and includes the TLS handshake
+ * @param bodyBytesPerSecond the minimum average data rate of a posted body after {@link #BODY_GRACE_PERIOD}, or 0 for
+ *     no minimum. Streams are exempt
+ * @param requestsPerSecond the maximum average rate of invalid requests per address, and of GET requests per
+ *     connection, or 0 for no limit. Requests beyond a burst of 1,000 are delayed. Posts from members are exempt
  */
 public record AccessLimits(
         int connections,
@@ -28,56 +29,63 @@ public record AccessLimits(
         Duration headerTimeout,
         int bodyBytesPerSecond,
         int requestsPerSecond) {
-    /** How long a body may be slower. A connection that loses packets recovers within this time. */
+    /** The time before the minimum body rate applies, which lets a connection recover from packet loss. */
     public static final Duration BODY_GRACE_PERIOD = Duration.ofSeconds(10);
 
-    /** Two streams, etcd's four posts, a snapshot and a probe are eight for each member, and there are few dozens. */
+    /** Ample for a few dozen members with eight connections each: two streams, four posts, a snapshot and a probe. */
     private static final int DEFAULT_CONNECTIONS = 4096;
 
-    /** At most 64 posts are in flight, and there are streams, a snapshot and a probe. */
+    /** Allows 64 posts in flight, plus streams, a snapshot and a probe. */
     private static final int DEFAULT_PER_MEMBER = 80;
 
     private static final Duration DEFAULT_HEADER_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int DEFAULT_BODY_RATE = 1 << 10;
 
-    /** Ten times as many as the dials of a member that is refused. */
+    /** Ten times the dial rate of a rejected member. */
     private static final int DEFAULT_REQUEST_RATE = 100;
 
-    /** Of {@link #connections}. */
+    /** The lowest valid value of {@link #connections}. */
     public static final int MIN_CONNECTIONS = 16;
 
-    /** Of {@link #connectionsPerMember}. */
+    /** The lowest valid value of {@link #connectionsPerMember}. */
     public static final int MIN_CONNECTIONS_PER_MEMBER = 8;
 
-    /** The defaults in this JVM: 4,096 connections, but at most half of the files that the process may open; 80; 10 s; 1 KiB; 100. */
-    public static final AccessLimits DEFAULT = of(mostFiles());
+    /**
+     * The default limits: 4,096 connections or half the process's open-file limit, whichever is lower; 80 connections
+     * per member; a 10 s header timeout; 1 KiB/s per body; and 100 requests per second.
+     */
+    public static final AccessLimits DEFAULT = of(openFileLimit());
 
-    /** @throws IllegalArgumentException if anything is out of its range; its message names every error */
+    /**
+     * Validates the limits.
+     *
+     * @throws IllegalArgumentException if any value is out of range. The message lists all invalid values
+     */
     public AccessLimits {
         List<String> errors = new ArrayList<>();
         if (connections < MIN_CONNECTIONS) {
-            errors.add("connections " + connections + ": expected at least " + MIN_CONNECTIONS);
+            errors.add("connections must be at least " + MIN_CONNECTIONS + ", but is " + connections);
         }
         if (connectionsPerMember < MIN_CONNECTIONS_PER_MEMBER) {
-            errors.add("connections per member " + connectionsPerMember + ": expected at least "
-                    + MIN_CONNECTIONS_PER_MEMBER);
+            errors.add("connections per member must be at least " + MIN_CONNECTIONS_PER_MEMBER + ", but is "
+                    + connectionsPerMember);
         }
         if (headerTimeout.isNegative() || headerTimeout.isZero()) {
-            errors.add("header timeout " + headerTimeout + ": expected more than 0");
+            errors.add("header timeout must be positive, but is " + headerTimeout);
         }
         if (bodyBytesPerSecond < 0) {
-            errors.add("body bytes per second " + bodyBytesPerSecond + ": expected at least 0");
+            errors.add("body bytes per second must not be negative, but is " + bodyBytesPerSecond);
         }
         if (requestsPerSecond < 0) {
-            errors.add("requests per second " + requestsPerSecond + ": expected at least 0");
+            errors.add("requests per second must not be negative, but is " + requestsPerSecond);
         }
         if (!errors.isEmpty()) {
             throw new IllegalArgumentException(String.join("; ", errors));
         }
     }
 
-    /** The defaults of a process that may open so many files, connections among them. */
+    /** Returns the defaults for the given open-file limit. */
     static AccessLimits of(long files) {
         return new AccessLimits(
                 (int) Math.max(MIN_CONNECTIONS, Math.min(DEFAULT_CONNECTIONS, files / 2)),
@@ -87,8 +95,8 @@ public record AccessLimits(
                 DEFAULT_REQUEST_RATE);
     }
 
-    /** A runtime image may lack the module that knows the limit. */
-    private static long mostFiles() {
+    /** Returns the open-file limit. A custom runtime image may lack the module that provides it. */
+    private static long openFileLimit() {
         if (ModuleLayer.boot().findModule("jdk.management").isEmpty()) {
             return Long.MAX_VALUE;
         }
@@ -97,37 +105,37 @@ public record AccessLimits(
                 : Long.MAX_VALUE;
     }
 
-    /** A copy with another {@link #connections}. */
+    /** Returns a copy with the given {@link #connections}. */
     public AccessLimits withConnections(int value) {
         return new AccessLimits(value, connectionsPerMember, headerTimeout, bodyBytesPerSecond, requestsPerSecond);
     }
 
-    /** A copy with another {@link #connectionsPerMember}. */
+    /** Returns a copy with the given {@link #connectionsPerMember}. */
     public AccessLimits withConnectionsPerMember(int value) {
         return new AccessLimits(connections, value, headerTimeout, bodyBytesPerSecond, requestsPerSecond);
     }
 
-    /** A copy with another {@link #headerTimeout}. */
+    /** Returns a copy with the given {@link #headerTimeout}. */
     public AccessLimits withHeaderTimeout(Duration value) {
         return new AccessLimits(connections, connectionsPerMember, value, bodyBytesPerSecond, requestsPerSecond);
     }
 
-    /** A copy with another {@link #bodyBytesPerSecond}. */
+    /** Returns a copy with the given {@link #bodyBytesPerSecond}. */
     public AccessLimits withBodyBytesPerSecond(int value) {
         return new AccessLimits(connections, connectionsPerMember, headerTimeout, value, requestsPerSecond);
     }
 
-    /** A copy with another {@link #requestsPerSecond}. */
+    /** Returns a copy with the given {@link #requestsPerSecond}. */
     public AccessLimits withRequestsPerSecond(int value) {
         return new AccessLimits(connections, connectionsPerMember, headerTimeout, bodyBytesPerSecond, value);
     }
 
-    /** How many connections unauthenticated clients may have. */
+    /** Returns the maximum number of unauthenticated connections. */
     public int unauthenticatedConnections() {
         return connections / 4;
     }
 
-    /** How many connections unauthenticated clients may have from one address. */
+    /** Returns the maximum number of unauthenticated connections from one address. */
     public int unauthenticatedConnectionsPerAddress() {
         return unauthenticatedConnections() / 2;
     }

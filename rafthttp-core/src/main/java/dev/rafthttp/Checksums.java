@@ -1,17 +1,17 @@
 package dev.rafthttp;
 
 /**
- * When a member requests checksums on its streams with peers of {@link Dialect#PUSH}. They are used if either end
- * requests them. Posts and snapshot uploads to such peers always have them.
+ * Controls when a member requests checksums on streams with {@link Dialect#PUSH} peers. A stream uses checksums if
+ * either end requests them. Posts and snapshot uploads to such peers always use them.
  */
 public enum Checksums {
-    /** If its end of the connection has no TLS. */
+    /** Requests checksums unless the local end of the connection uses TLS. */
     AUTO,
     /**
-     * Required, also with TLS, which a proxy between the members may terminate. A stream, post or snapshot without
-     * checksums is neither sent nor accepted, and peers of {@link Dialect#ETCD} are rejected.
+     * Requires checksums even with TLS, which a proxy may terminate. Streams, posts and snapshots without checksums are
+     * neither sent nor accepted, and {@link Dialect#ETCD} peers are rejected.
      */
     ON,
-    /** Only if the peer requests them. */
+    /** Uses checksums only if the peer requests them. */
     OFF
 }

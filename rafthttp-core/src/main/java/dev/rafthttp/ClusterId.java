@@ -1,23 +1,23 @@
 package dev.rafthttp;
 
 /**
- * The ID of a cluster: an unsigned 64-bit number, printed as etcd prints it. Members with different ones refuse each other.
+ * A cluster ID: an unsigned 64-bit number. Members with different cluster IDs reject each other.
  *
- * @param value the ID's 64 bits
+ * @param value the ID, interpreted as unsigned
  */
 public record ClusterId(long value) {
 
     /**
-     * Reads an ID in etcd's form.
+     * Parses an ID in etcd's format.
      *
      * @param hex 1 to 16 hexadecimal digits
-     * @throws IllegalArgumentException if {@code hex} is anything else
+     * @throws IllegalArgumentException if {@code hex} is malformed
      */
     public static ClusterId parse(String hex) {
         return new ClusterId(HexId.parse("cluster ID", hex));
     }
 
-    /** Lowercase hexadecimal without padding. */
+    /** Returns the ID in etcd's format: lowercase hexadecimal without padding. */
     @Override
     public String toString() {
         return Long.toHexString(value);

@@ -10,23 +10,22 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Derives the IDs that etcd gives to the members of a new cluster, so that users can name members instead of choosing
- * numbers; etcd's {@code membership.NewMember} and {@code genID}. The ID of a member that joins later also depends on
- * the time, so it cannot be derived.
+ * Derives member and cluster IDs as etcd does for a new cluster, in {@code membership.NewMember} and {@code genID}. The
+ * ID of a member that joins later depends on the time, and cannot be derived.
  */
 public final class ClusterIdentity {
     private ClusterIdentity() {}
 
     /**
-     * The ID of a member that was in its cluster from the first start.
+     * Returns the ID of an initial member.
      *
-     * @param peerUrls the member's advertised peer URLs, in any order; 1 or more of {@code http://host:port}
-     * @param token the cluster's token, etcd's {@code --initial-cluster-token}; may be empty
-     * @throws IllegalArgumentException if a URL is of another form, or there is none
+     * @param peerUrls the member's advertised peer URLs in any order, each of the form {@code http(s)://host:port}
+     * @param token etcd's {@code --initial-cluster-token}, which may be empty
+     * @throws IllegalArgumentException if {@code peerUrls} is empty or contains an invalid URL
      */
     public static MemberId memberId(List<URI> peerUrls, String token) {
         MessageDigest sha1 = sha1();
-        // WIRE: the URLs in byte order and without separators, then the token.
+        // WIRE: etcd hashes the sorted URLs without separators, followed by the token.
         PeerUrls.check(peerUrls).stream()
                 .map(URI::toString)
                 .sorted()
@@ -36,14 +35,14 @@ public final class ClusterIdentity {
     }
 
     /**
-     * The ID of a cluster.
+     * Returns the ID of a cluster.
      *
-     * @param members the members at the first start, in any order, 1 or more
-     * @throws IllegalArgumentException if there is none
+     * @param members the initial members, in any order
+     * @throws IllegalArgumentException if {@code members} is empty
      */
     public static ClusterId clusterId(Collection<MemberId> members) {
         if (members.isEmpty()) {
-            throw new IllegalArgumentException("a cluster has at least one member");
+            throw new IllegalArgumentException("a cluster must have at least one member");
         }
         MessageDigest sha1 = sha1();
         ByteBuffer id = ByteBuffer.allocate(Long.BYTES);
@@ -62,7 +61,7 @@ public final class ClusterIdentity {
         try {
             return MessageDigest.getInstance("SHA-1");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no SHA-1, which every Java must have", e);
+            throw new IllegalStateException("SHA-1 is not available", e);
         }
     }
 }

@@ -2,17 +2,15 @@ package dev.rafthttp;
 
 import java.util.Locale;
 
-/** Decides which member dials the streams between this member and a peer. Streams of the other dialect are refused. */
+/** Determines which member dials the streams between two members. Streams of the other dialect are rejected. */
 public enum Dialect {
-    /** The writer dials: each member opens the streams for its own messages. For peers that run this transport. */
+    /** The sender dials: each member opens the streams for its own messages. Use this for peers that run rafthttp. */
     PUSH,
 
-    /**
-     * The reader dials, as in etcd: each member asks for the messages of the other. For peers that are etcd members.
-     */
+    /** The receiver dials, as in etcd: each member requests its peer's messages. Use this for etcd members. */
     ETCD;
 
-    /** The name in options, JSON and logs. */
+    /** Returns the name used in options, JSON and logs. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }

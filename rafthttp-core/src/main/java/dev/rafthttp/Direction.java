@@ -1,9 +1,9 @@
 package dev.rafthttp;
 
-/** Which member's messages a stream carries. */
+/** The direction of a stream or message, relative to the local member. */
 public enum Direction {
-    /** The peer's, to this member. */
+    /** From the peer to the local member. */
     INBOUND,
-    /** This member's, to the peer. */
+    /** From the local member to the peer. */
     OUTBOUND
 }

@@ -1,62 +1,60 @@
 package dev.rafthttp;
 
-/**
- * Why a message was dropped. Every message that is not delivered is counted under one of these reasons, or as in doubt.
- */
+/** The reason for dropping a message. Every undelivered message is counted under one of these, or as in doubt. */
 public enum DropReason {
     /** The lane's queue was full. */
     QUEUE_FULL("queue_full"),
     /** No stream was attached and the pipeline's queue was full. */
     NO_ROUTE("no_route"),
-    /** It was queued when its stream was lost, or when the dial or post ahead of it failed. */
+    /** The message was still queued when its stream was lost, or when the preceding dial or post failed. */
     STREAM_LOST("stream_lost"),
-    /** There was no connection to the peer for its post, or for the stream of its group, so nothing of it was written. */
+    /** The transport could not connect for the message's post or group stream. Nothing was written. */
     UNREACHABLE("unreachable"),
-    /** The peer responded to a {@code POST} with something other than success. */
+    /** The peer responded to the post with an error. */
     REFUSED("refused"),
-    /** It was larger than this member or the peer allows. */
+    /** The message exceeded the local or the peer's size limit. */
     TOO_LARGE("too_large"),
-    /** The peer was paused, in either direction. */
+    /** The peer was paused. Applies to both directions. */
     PAUSED("paused"),
-    /** It was addressed to a member that is not a peer. */
+    /** The recipient was not a peer. This includes the local member and ID 0. */
     UNKNOWN_PEER("unknown_peer"),
-    /** The queue of received proposals was full, because Raft is slower than its clients. */
+    /** The queue of received proposals was full, because Raft did not keep up. */
     PROPOSALS_FULL("proposals_full"),
-    /** It belongs to a group, and did not fit in the receiver's backlog, because that group's Raft is too slow. */
+    /** The group's backlog at the receiver was full, because its Raft node did not keep up. */
     BACKLOG_FULL("backlog_full"),
-    /** The peer was removed or the transport closed while the message waited. */
+    /** The peer was removed, or the transport was closed, while the message was queued. */
     CLOSED("closed"),
-    /** Its {@code to} is not the member that received it. */
+    /** The {@code to} field did not match the receiving member. */
     TO_MISMATCH("to_mismatch"),
-    /** Its {@code from} is not the member that sent it, and Raft does not forward messages of its type. */
+    /** The {@code from} field did not match the sending member, and Raft does not forward the message's type. */
     FROM_MISMATCH("from_mismatch"),
-    /** It is from a member that has been removed from the cluster. */
+    /** The message originated from a member that was removed from the cluster. */
     FROM_REMOVED("from_removed"),
-    /** Raft only sends its type to itself, such as MsgHup, MsgBeat and MsgUnreachable. */
+    /** The message's type is local to a Raft node, such as MsgHup, MsgBeat or MsgUnreachable. */
     LOCAL_TYPE("local_type"),
     /**
-     * It came on a stream or post for other types: a msgapp stream carries only MsgApp, in groups also MsgProp and MsgSnap, and the post of a snapshot only
-     * MsgSnap.
+     * The message's type is not allowed on its stream or post. A msgapp stream carries only MsgApp, plus MsgProp and
+     * MsgSnap for groups. A snapshot post carries only MsgSnap.
      */
     WRONG_LANE("wrong_lane"),
-    /** The number of its type is unknown, and unknown types are not enabled on the builder. */
+    /** The message's type is unknown, and the builder's {@code unknownTypes} is disabled. */
     UNKNOWN_TYPE("unknown_type"),
-    /** It has zero bytes. */
+    /** The encoded message was empty. */
     EMPTY("empty"),
 
-    /** It belongs to a group, and the peer takes none: it is etcd, a relay or a remote, or has groups disabled. */
+    /** The message belongs to a group, but the peer does not support groups. */
     GROUPS_UNSUPPORTED("groups_unsupported"),
 
-    /** It reached a sidecar whose node was detaching. */
+    /** The message arrived while receiving was stopped, for example because a sidecar's node was detaching. */
     NO_NODE("no_node"),
 
-    /** A node posted it to its sidecar, which could not parse it. */
+    /** A sidecar could not parse a message from its node. */
     MALFORMED("malformed"),
 
-    /** A node posted it to its sidecar while other posts used up the memory limit. */
+    /** A sidecar reached its memory limit for messages from its node. */
     MEMORY_LIMIT("memory_limit"),
 
-    /** A node posted a large MsgSnap, and its sidecar could not write it to the snapshot directory. */
+    /** A sidecar could not write a large MsgSnap from its node to the snapshot directory. */
     SPOOL_FAILED("spool_failed");
 
     private final String label;
@@ -65,7 +63,7 @@ public enum DropReason {
         this.label = label;
     }
 
-    /** The name in logs, metrics and JSON. */
+    /** Returns the name used in logs, metrics and JSON. */
     public String label() {
         return label;
     }

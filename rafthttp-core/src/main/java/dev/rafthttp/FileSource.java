@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
-/** The snapshot data in a file. */
+/** Reads snapshot data from a file. */
 final class FileSource implements SnapshotSource {
     private final FileChannel file;
     private final long size;
@@ -24,7 +24,7 @@ final class FileSource implements SnapshotSource {
         }
     }
 
-    /** Leaves a failure to the first read, so that Raft gets its report. */
+    /** Defers a failure to the first read, so that it is reported to Raft. */
     static SnapshotSource open(Path path) {
         try {
             return of(FileChannel.open(path));

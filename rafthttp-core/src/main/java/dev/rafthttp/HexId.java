@@ -2,7 +2,7 @@ package dev.rafthttp;
 
 import java.util.HexFormat;
 
-/** Reads the form in which etcd prints every ID. */
+/** Parses IDs in etcd's format. */
 final class HexId {
     private static final int MAX_DIGITS = 16;
 

@@ -2,15 +2,15 @@ package dev.rafthttp;
 
 import dev.rafthttp.raftpb.MessageType;
 
-/** One of the three ways to a peer. */
+/** One of the three paths to a peer, each with its own queue and connections. */
 public enum Lane {
-    /** The msgappv2 stream: MsgApp, and in groups all types that carry data. etcd's {@code streamMsgAppV2}. */
+    /** The stream for MsgApp, and for MsgProp and MsgSnap in groups; etcd's {@code streamMsgAppV2}. */
     MSGAPP("msgapp"),
-    /** The message stream: every type. etcd's {@code streamMessage}. */
+    /** The stream for all other messages; etcd's {@code streamMessage}. */
     MESSAGE("message"),
     /**
-     * One {@code POST /raft} per message: MsgSnap always, and other messages while no stream is attached. etcd's
-     * {@code pipeline}.
+     * One {@code POST /raft} per message; etcd's {@code pipeline}. Carries MsgSnap, and other messages while no stream
+     * is attached.
      */
     PIPELINE("pipeline");
 
@@ -20,7 +20,7 @@ public enum Lane {
         this.label = label;
     }
 
-    /** The lane of a type of messages while all streams are attached. */
+    /** Returns the lane for a message type outside groups, assuming that all streams are attached. */
     public static Lane of(MessageType type) {
         return switch (type) {
             case MsgApp -> MSGAPP;
@@ -29,14 +29,16 @@ public enum Lane {
         };
     }
 
-    /** The lane of a type of messages in a group. There is no fallback, so all of them keep their order. */
+    /**
+     * Returns the lane for a message type in a group. Groups never fall back to another lane, which preserves order.
+     */
     public static Lane inGroup(MessageType type) {
         return type == MessageType.MsgApp || type == MessageType.MsgProp || type == MessageType.MsgSnap
                 ? MSGAPP
                 : MESSAGE;
     }
 
-    /** The name in logs, metrics and JSON. */
+    /** Returns the name used in logs, metrics and JSON. */
     public String label() {
         return label;
     }

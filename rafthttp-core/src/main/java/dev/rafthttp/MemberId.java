@@ -3,31 +3,29 @@ package dev.rafthttp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ID of a Raft member: an unsigned 64-bit number, printed as etcd prints it.
+ * A Raft member ID: an unsigned 64-bit number. IDs are ordered as unsigned numbers.
  *
- * @param value the ID's 64 bits, never 0, which Raft keeps for "no member"
+ * @param value the ID, interpreted as unsigned. Must not be 0, which Raft reserves for "no member"
  */
 public record MemberId(long value) implements Comparable<MemberId> {
 
     public MemberId {
         if (value == 0) {
-            throw new IllegalArgumentException("member ID is 0, which Raft keeps for \"no member\"");
+            throw new IllegalArgumentException("member ID must not be 0");
         }
     }
 
     /**
-     * Reads an ID in etcd's form.
+     * Parses an ID in etcd's format.
      *
-     * @param hex 1 to 16 hexadecimal digits, as in {@code 8e9e05c52164694d}
-     * @throws IllegalArgumentException if {@code hex} is anything else, or is zero
+     * @param hex 1 to 16 hexadecimal digits, such as {@code 8e9e05c52164694d}
+     * @throws IllegalArgumentException if {@code hex} is malformed or zero
      */
     public static MemberId parse(String hex) {
         return new MemberId(HexId.parse("member ID", hex));
     }
 
-    /** Orders IDs as unsigned numbers. */
-    // Written out because IDs are looked up for every message, and the generated methods are slow until C2 compiles
-    // them.
+    // Handwritten because every message looks up an ID, and the generated methods are slow until C2 compiles them.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof MemberId id && id.value == value;
@@ -43,7 +41,7 @@ public record MemberId(long value) implements Comparable<MemberId> {
         return Long.compareUnsigned(value, other.value);
     }
 
-    /** Lowercase hexadecimal without padding. */
+    /** Returns the ID in etcd's format: lowercase hexadecimal without padding. */
     @Override
     public String toString() {
         return Long.toHexString(value);

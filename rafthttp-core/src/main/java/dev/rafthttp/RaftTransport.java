@@ -10,33 +10,35 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Carries Raft messages between this member and its peers; etcd's {@code rafthttp.Transporter}. It decides nothing
- * about Raft.
+ * Carries Raft messages between the local member and its peers; etcd's {@code rafthttp.Transporter}.
  *
- * <p> All methods may
- * be called from any thread. Peers can be added before {@link #start}, but are dialled only after it.
+ * <p>Thread-safe. Peers may be added before {@link #start}, but are not dialed until then. Applications should not
+ * implement this interface, because minor releases may add methods.
  */
 public interface RaftTransport extends AutoCloseable {
-    /** The lowest snapshot rate limit, in bytes per second. Each snapshot then still meets the minimum body rate. */
+    /** The lowest snapshot rate limit in bytes per second, at which transfers still meet the minimum body rate. */
     int MIN_SNAPSHOT_RATE = 32 << 10;
 
     /**
-     * Starts the transport: it listens, if it has an address, and dials its peers.
+     * Starts listening on the configured addresses and dialing the peers.
      *
-     * @throws java.io.UncheckedIOException if the address cannot be bound. The transport is then closed
-     * @throws IllegalStateException if the transport has already been started or closed
+     * @throws java.io.UncheckedIOException if an address cannot be bound. The transport is then closed
+     * @throws IllegalStateException if the transport was already started or closed
      */
     void start();
 
     /**
-     * Sends one message. Neither blocks nor throws. A message that cannot be queued is dropped and counted. It is
-     * reported with {@link RaftCallback#reportDropped} if it belongs to a group, and otherwise, or in an outage, with
-     * {@link RaftCallback#reportUnreachable}.
+     * Sends a message without blocking or throwing. A message that cannot be queued is dropped and counted. The drop is
+     * reported through {@link RaftCallback#reportDropped} if the message belongs to a group and there is no outage, and
+     * otherwise through {@link RaftCallback#reportUnreachable}.
      *
-     * <p>Each message arrives at most once, and unchanged. The messages that one thread sends to one peer and group
-     * arrive in order if they are of the same class (urgent or bulk) and use the same {@link Lane}. There is no order
-     * between groups: they share the streams fairly by bytes. The peer must have groups enabled to receive any but
-     * {@link Envelope#NO_GROUP}.
+     * <p>Each message arrives unchanged and at most once. Messages from one thread to one peer and group arrive in
+     * order if they have the same priority (urgent or bulk) and use the same {@link Lane}. Groups are not ordered
+     * relative to each other, and share the streams fairly by bytes. The peer must enable groups to receive any group
+     * other than {@link Envelope#NO_GROUP}.
+     *
+     * <p>There is no loopback. A message to the local member, or to any other member that is neither a peer nor a
+     * remote, is dropped as {@link DropReason#UNKNOWN_PEER} without a call to {@code reportUnreachable}.
      */
     void send(Envelope envelope);
 
@@ -50,9 +52,9 @@ public interface RaftTransport extends AutoCloseable {
     void send(List<Message> messages);
 
     /**
-     * Sends messages in order, each as {@link #send(Envelope)} does, but queues all of them before it flushes each lane
-     * once. Small messages to one peer therefore leave in one write per lane. A list that is longer than a queue is
-     * written in parts, as far as the lane is idle and the socket takes them at once; the rest is dropped.
+     * Sends messages in order like {@link #send(Envelope)}, but flushes each lane only after all are queued, so that
+     * small messages share a write. If the list exceeds a queue's capacity, it is written in parts while the lane is
+     * idle and the socket accepts data immediately, and the rest is dropped.
      */
     void sendAll(List<Envelope> envelopes);
 
@@ -68,28 +70,28 @@ public interface RaftTransport extends AutoCloseable {
     void flush(Envelope envelope);
 
     /**
-     * Sends a snapshot with its data, on connections of its own; etcd's {@code SendSnapshot}. Does not block. A group
-     * sends one snapshot at a time to a peer, within the {@linkplain #setSnapshotRate rate limit}; further ones wait.
+     * Sends a snapshot with separate data on dedicated connections; etcd's {@code SendSnapshot}. Does not block. Each
+     * group sends one snapshot at a time to a peer, subject to the {@linkplain #setSnapshotRate rate limit}, and queues
+     * the others. The peer receives the message in {@link RaftCallback#processSnapshot}.
      *
-     * <p>To a peer of {@link Dialect#PUSH} it goes as a resumable upload: in parts with checksums, and after any
-     * failure from the last byte that the peer has stored. That holds too if the same data is sent again later under
-     * the same term and index, also by another process of this member. To any other peer it goes as etcd's single
-     * request, which can carry only group 0.
+     * <p>A {@link Dialect#PUSH} peer receives a checksummed upload, which resumes at the last stored byte after a
+     * failure. The upload also resumes if the same data is sent again with the same term and index, even after a
+     * restart. Other peers receive etcd's single request, which supports only {@link Envelope#NO_GROUP}.
      *
-     * <p>The result is reported with {@link RaftCallback#reportSnapshot}, exactly once. The snapshot fails if:
+     * <p>The result is reported exactly once through {@link RaftCallback#reportSnapshot}. The snapshot fails if:
      *
      * <ul>
-     *   <li>the peer cannot be reached at first, rejects it, or makes no progress for the snapshot timeout;
+     *   <li>the peer is initially unreachable, rejects the snapshot, or makes no progress within the snapshot timeout;
      *   <li>the peer is unknown, paused or removed;
-     *   <li>8 snapshots of the group, or 4,096 in all, are already queued or being sent to the peer;
+     *   <li>8 snapshots of the group, or 4,096 in total, are already pending for the peer;
      *   <li>the data cannot be read, or the transport is closed.
      * </ul>
      *
      * @param snapshot a MsgSnap
-     * @param data such as {@code SnapshotSource.of(file)}
-     * @return completed on one of the transport's threads when the peer has stored the data and its Raft has taken the
-     *     message, or exceptionally with a {@link RaftTransportException}. In both cases {@code data} has been closed
-     * @throws IllegalArgumentException if the message has another type. {@code data} is then not closed
+     * @param data the snapshot data, such as {@code SnapshotSource.of(file)}. Closed before the stage completes
+     * @return a stage that completes on a transport thread when the peer has stored the data and its Raft node has
+     *     accepted the message, or fails with a {@link RaftTransportException}
+     * @throws IllegalArgumentException if the message is not a MsgSnap, in which case {@code data} is not closed
      */
     CompletionStage<Void> sendSnapshot(Envelope snapshot, SnapshotSource data);
 
@@ -105,14 +107,14 @@ public interface RaftTransport extends AutoCloseable {
     CompletionStage<Boolean> sendInlineSnapshot(Envelope snapshot, SnapshotSource data);
 
     /**
-     * Limits the bytes per second of all snapshots that this transport sends, together. It applies at once, also to those under way.
+     * Limits the combined rate of all outbound snapshots. Applies immediately, including to transfers in progress.
      *
-     * @param bytesPerSecond 32 KiB or more; 0 for no limit
-     * @throws IllegalArgumentException if it is out of that range
+     * @param bytesPerSecond at least {@link #MIN_SNAPSHOT_RATE}, or 0 for no limit
+     * @throws IllegalArgumentException if the rate is out of range
      */
     void setSnapshotRate(long bytesPerSecond);
 
-    /** The present limit for snapshots in bytes per second; 0 if there is none. */
+    /** Returns the snapshot rate limit in bytes per second, or 0 if there is none. */
     long snapshotRate();
 
     /**
@@ -135,71 +137,71 @@ public interface RaftTransport extends AutoCloseable {
     void setPeers(Map<MemberId, List<URI>> members, Function<MemberId, Dialect> dialects);
 
     /**
-     * Adds a peer with the configured dialect, and begins to dial it. Does nothing if the peer has already been added.
+     * Adds a peer with the builder's dialect and starts dialing it. Does nothing if the peer exists, even with
+     * different URLs; use {@link #setPeers} or {@link #updatePeer} to change them.
      *
-     * @param urls the peer's URLs, one or more, of the form {@code http://host:port} or {@code https://host:port}. They
-     *     are tried in turn
-     * @throws IllegalArgumentException if a URL has another form, if there is none, or if {@code id} is this member's
-     *     own
+     * @param urls the peer's URLs of the form {@code http(s)://host:port}, which are tried in turn
+     * @throws IllegalArgumentException if {@code urls} is empty or contains an invalid URL, or if {@code id} is the
+     *     local member
      */
     void addPeer(MemberId id, List<URI> urls);
 
     /**
-     * Adds a peer with a given dialect, and otherwise as {@link #addPeer(MemberId, List)}.
+     * Adds a peer like {@link #addPeer(MemberId, List)}, with the given dialect.
      *
-     * @param dialect decides which of the two members dials the streams. If the members do not agree, all messages are
-     *     posted
-     * @throws IllegalArgumentException also if the dialect is etcd's and checksums are {@link Checksums#ON}
+     * @param dialect determines which member dials the streams. If the two members disagree, all messages use the
+     *     pipeline
+     * @throws IllegalArgumentException also if the dialect is {@link Dialect#ETCD} and checksums are {@link
+     *     Checksums#ON}
      */
     void addPeer(MemberId id, List<URI> urls, Dialect dialect);
 
     /**
-     * Changes the URLs of a peer. Streams and snapshots to a URL that is no longer listed are closed, and so are incoming
-     * streams whose certificate is not for the new URLs.
+     * Replaces a peer's URLs. Closes streams and snapshot transfers to URLs that are no longer listed, and inbound
+     * streams whose certificate does not match the new URLs.
      *
-     * @throws IllegalArgumentException if there is no such peer, or the URLs are not as in {@link #addPeer}
+     * @throws IllegalArgumentException if the peer is unknown, or if {@code urls} is empty or contains an invalid URL
      */
     void updatePeer(MemberId id, List<URI> urls);
 
     /**
-     * Closes a member's streams in both directions, and forgets it. By default it cannot return as a remote until it is
-     * added again.
+     * Removes a peer or remote and closes its streams in both directions. The default remote policy then rejects the
+     * member until it is added again.
      */
     void removePeer(MemberId id);
 
     /**
-     * Adds a member that is not a peer yet, but needs messages to catch up; etcd's {@code AddRemote}. It is not
-     * probed, and is dialed only for messages of groups. Does nothing if the member is already a peer or remote. A later {@link #addPeer} replaces
-     * the remote.
+     * Adds a member that is not a peer yet but needs messages to catch up; etcd's {@code AddRemote}. A remote is not
+     * probed, and is dialed only for messages of groups. Does nothing if the member is already a peer or remote. Adding
+     * the member as a peer replaces the remote.
      *
-     * @throws IllegalArgumentException as {@link #addPeer}
+     * @throws IllegalArgumentException under the same conditions as {@link #addPeer}
      */
     void addRemote(MemberId id, List<URI> urls);
 
     /** Returns whether a member is currently a remote. */
     boolean isRemote(MemberId id);
 
-    /** The time since which a peer has been active; empty if the peer is not active, or is unknown. */
+    /** Returns the time when a peer became active, or empty if the peer is inactive or unknown. */
     Optional<Instant> activeSince(MemberId id);
 
-    /** How many peers are active now. */
+    /** Returns the number of active peers. */
     int activePeers();
 
-    /** The status of the transport and of all its peers. */
+    /** Returns the current status of the transport and its peers. */
     TransportStatus status();
 
     /**
-     * Drops every message to and from a peer until {@link #resume(MemberId)}, as a broken network would. The peer's
-     * streams stay open.
+     * Simulates a partition by dropping all messages to and from a peer until {@link #resume}. Streams stay open.
      *
-     * @throws IllegalArgumentException if there is no such peer
+     * @throws IllegalArgumentException if the peer is unknown
      */
     void pause(MemberId id);
 
     /**
-     * Ends {@link #pause(MemberId)}.
+     * Resumes a {@linkplain #pause paused} peer.
      *
-     * @throws IllegalArgumentException if there is no such peer
+     * @throws IllegalArgumentException if the peer is unknown
      */
     void resume(MemberId id);
 
@@ -230,14 +232,14 @@ public interface RaftTransport extends AutoCloseable {
     void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause);
 
     /**
-     * Closes all streams, ends all threads, and releases all sockets and buffers, within the configured time. Messages
-     * that are still queued are dropped and counted. Further calls do nothing.
+     * Closes all streams and releases all threads, sockets and buffers within the close timeout. Queued messages are
+     * dropped and counted. Idempotent.
      *
-     * <p>A callback or listener may call this. On one of the transport's own threads it only begins to close and returns
-     * at once, so further callbacks may follow for a moment.
+     * <p>Callbacks and listeners may call this method. On a transport thread it starts the shutdown and returns
+     * immediately, so a few more callbacks may follow.
      *
-     * <p>Afterwards, {@link #send} drops and counts each message, and reports only the result of a MsgSnap. If Raft is
-     * still busy with a report when the time is over, the thread of that report ends when Raft returns.
+     * <p>After closing, {@link #send} drops and counts every message, and reports only snapshot results. A thread that
+     * is still in a callback when the timeout expires exits when the callback returns.
      */
     @Override
     void close();

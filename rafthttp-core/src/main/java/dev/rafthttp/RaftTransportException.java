@@ -3,7 +3,7 @@ package dev.rafthttp;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The transport's errors, with one subclass per cause. Messages name the peer, the limit and the wrong value. */
+/** A transport failure. The message identifies the peer and the cause. Not intended for subclassing by applications. */
 public abstract class RaftTransportException extends RuntimeException {
 
     protected RaftTransportException(String message) {
@@ -14,13 +14,13 @@ public abstract class RaftTransportException extends RuntimeException {
         super(message, cause);
     }
 
-    /** What happened, with the peer, value and limit; never null. */
+    /** Returns a description of the failure, never null. */
     @Override
     public String getMessage() {
         return Objects.requireNonNull(super.getMessage());
     }
 
-    /** Whether the peer will give the same response until somebody changes a configuration. */
+    /** Returns whether retries will keep failing until a configuration changes. */
     public boolean isPermanent() {
         return false;
     }

@@ -1,20 +1,22 @@
 package dev.rafthttp;
 
 /**
- * A peer says that this member has been removed from the cluster. This member must stop. The peer says so by 410 on a
- * stream, or by 403 with {@code cannot process message from removed member} on a post. The response must name this
- * member's cluster in {@code X-Etcd-Cluster-ID}; otherwise it comes from a proxy or a web server, and does not count.
+ * Indicates that the local member was removed from the cluster and must stop.
+ *
+ * <p>A peer reports this with status 410 for a stream, or with status 403 and {@code cannot process message from
+ * removed member} for a post. The response counts only if {@code X-Etcd-Cluster-ID} matches, which rules out proxies
+ * and unrelated servers.
  */
 public final class RemovedMemberException extends RaftTransportException {
     private final transient MemberId reportedBy;
 
-    /** @param reportedBy the member that says so */
+    /** Creates an exception for a removal reported by the given peer. */
     public RemovedMemberException(MemberId reportedBy, String message) {
         super(message);
         this.reportedBy = reportedBy;
     }
 
-    /** The peer that says so. */
+    /** Returns the peer that reported the removal. */
     public MemberId reportedBy() {
         return reportedBy;
     }

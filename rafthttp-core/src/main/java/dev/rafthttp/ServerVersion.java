@@ -5,52 +5,52 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A semantic version, which members announce to each other. Only {@code major.minor} decides whether members are
- * compatible.
+ * The semantic version that members announce to each other. Only {@code major.minor} determines compatibility.
  *
- * <p>WIRE: an etcd member that receives a malformed version panics, and its process ends. So no malformed version can
- * be constructed.
+ * <p>etcd panics when it receives a malformed version, so this type cannot represent one.
  *
  * @param major 0 to 999,999,999
  * @param minor 0 to 999,999,999
  * @param patch 0 to 999,999,999
  */
 public record ServerVersion(int major, int minor, int patch) {
-    /** The version of a member that announces none: etcd 2.0, which did not have the header yet. */
+    /** The version assumed for a member that announces none: etcd 2.0, which predates the header. */
     public static final ServerVersion UNANNOUNCED = new ServerVersion(2, 0, 0);
 
-    /**
-     * The lowest version that a member announces or accepts. WIRE: etcd's {@code MinClusterVersion}; from 3.0 on, etcd
-     * works with no member below it.
-     */
+    /** The lowest version that a member announces or accepts; etcd's {@code MinClusterVersion}. */
     public static final ServerVersion MIN_CLUSTER = new ServerVersion(3, 0, 0);
 
-    /** The version that a transport announces unless it is configured otherwise. */
+    /** The version that a transport announces by default. */
     public static final ServerVersion DEFAULT = new ServerVersion(3, 6, 0);
 
-    /** The largest number with nine digits, which is the most that {@link #parse} reads. */
+    /** {@link #parse} accepts at most nine digits. */
     private static final int MAX_NUMBER = 999_999_999;
 
     private static final Pattern SEMVER =
             Pattern.compile("v?(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(?:-[0-9A-Za-z.-]+)?(?:\\+[0-9A-Za-z.-]+)?");
 
-    /** @throws IllegalArgumentException if a number is out of its range */
+    /**
+     * Creates a version.
+     *
+     * @throws IllegalArgumentException if a number is out of range
+     */
     public ServerVersion {
         check("major", major);
         check("minor", minor);
         check("patch", patch);
     }
 
-    private static void check(String what, int number) {
+    private static void check(String component, int number) {
         if (number < 0 || number > MAX_NUMBER) {
-            throw new IllegalArgumentException(what + " version number is " + number + ", not in 0 to " + MAX_NUMBER);
+            throw new IllegalArgumentException(
+                    component + " version number is " + number + ", but must be between 0 and " + MAX_NUMBER);
         }
     }
 
     /**
-     * Reads {@code major.minor.patch}; a leading {@code v} and a pre-release or build suffix are allowed and ignored.
+     * Parses {@code major.minor.patch}, ignoring a leading {@code v} and any pre-release or build suffix.
      *
-     * @throws IllegalArgumentException if {@code text} is not of that form
+     * @throws IllegalArgumentException if {@code text} is malformed
      */
     public static ServerVersion parse(String text) {
         Matcher matcher = SEMVER.matcher(text);
@@ -64,25 +64,25 @@ public record ServerVersion(int major, int minor, int patch) {
     }
 
     /**
-     * Reads a header with a version; {@link #UNANNOUNCED} if it is missing or empty.
+     * Parses a version header, or returns {@link #UNANNOUNCED} if the value is null or empty.
      *
-     * @throws IllegalArgumentException as {@link #parse}
+     * @throws IllegalArgumentException if {@code value} is malformed
      */
     public static ServerVersion ofHeader(@Nullable String value) {
         return value == null || value.isEmpty() ? UNANNOUNCED : parse(value);
     }
 
-    /** WIRE: a well-formed version as it may be passed on. etcd panics at a leading {@code v}. */
+    /** Removes a leading {@code v} from a version string, because etcd panics on it. */
     public static String withoutPrefix(String text) {
         return text.startsWith("v") ? text.substring(1) : text;
     }
 
-    /** Whether {@link #parse} can read a text. */
+    /** Returns whether {@link #parse} accepts the text. */
     public static boolean isWellFormed(String text) {
         return SEMVER.matcher(text).matches();
     }
 
-    /** Whether this version's {@code major.minor} is lower than the other's. */
+    /** Returns whether this version is lower than the other, comparing only {@code major.minor}. */
     public boolean isBefore(ServerVersion other) {
         return major != other.major ? major < other.major : minor < other.minor;
     }

@@ -7,19 +7,19 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * How far a snapshot with data has come, while it is sent or received.
+ * The progress of an inbound or outbound snapshot transfer.
  *
- * @param outbound whether this member sends it
- * @param group that it belongs to, or {@link Envelope#NO_GROUP}
- * @param term of the snapshot, unsigned
- * @param index of the last entry in it, unsigned
- * @param state what happens now
- * @param bytes how many the receiver has stored, also from earlier tries. Towards etcd, how many were written to the
- *     network. These and the total include the message
- * @param totalBytes empty while the size is unknown
- * @param bytesPerSecond over the last two to four seconds
- * @param retries how often the transfer was interrupted and went on, by reason; reasons that never applied are absent
- * @param lastError the cause of the last retry, for people
+ * @param outbound whether the local member is the sender
+ * @param group the snapshot's group, or {@link Envelope#NO_GROUP}
+ * @param term the snapshot's term, unsigned
+ * @param index the index of the snapshot's last entry, unsigned
+ * @param state the current phase
+ * @param bytes the bytes that the receiver has stored, including the message and earlier attempts. For an etcd peer,
+ *     the bytes written to the network
+ * @param totalBytes the size of the message and its data, or empty if unknown
+ * @param bytesPerSecond the average rate over the last two to four seconds
+ * @param retries the number of retries for each reason that has occurred
+ * @param lastError the cause of the last retry, in human-readable form
  */
 public record SnapshotProgress(
         boolean outbound,
@@ -33,50 +33,47 @@ public record SnapshotProgress(
         Map<RetryReason, Integer> retries,
         Optional<String> lastError) {
 
-    /** What happens to a snapshot. */
+    /** The phase of a transfer. */
     public enum State {
-        /** It waits until fewer snapshots are being sent. */
+        /** Waiting for other transfers to finish. */
         QUEUED,
-        /** The two ends find out which bytes the receiver already has. */
+        /** Determining which bytes the receiver has already stored. */
         RESUMING,
-        /** Its bytes are on their way. */
+        /** Transferring the data. */
         TRANSFERRING,
-        /** All bytes have arrived. The receiver syncs them, and gives the message to Raft. */
+        /** Syncing the received data and passing the message to Raft. */
         COMPLETING;
 
-        /** The name in JSON and metrics. */
+        /** Returns the name used in JSON and metrics. */
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /**
-     * Why a transfer was interrupted. The receiver knows only of damage, and counts everything else as {@link
-     * #CONNECTION}.
-     */
+    /** The cause of a retry. Receivers distinguish only {@link #DAMAGED}, and count the rest as {@link #CONNECTION}. */
     public enum RetryReason {
         /** A connection was refused or lost, or a proxy responded with an error. */
         CONNECTION,
-        /** No response came in time. */
+        /** A request timed out. */
         TIMEOUT,
-        /** A part did not match its checksum, or the whole did not match its digest. */
+        /** A part's checksum or the snapshot's digest did not match. */
         DAMAGED,
-        /** The receiver was not ready, or had no memory or connection left. */
+        /** The receiver was not ready, or had reached its memory or connection limit. */
         BUSY,
-        /** The receiver no longer knew the upload, as after a restart. */
+        /** The receiver lost the upload's state, for example in a restart. */
         UPLOAD_LOST,
-        /** The receiver had other data under the same term and index, so the transfer began again. */
+        /** The receiver had different data for the same term and index, so the transfer restarted. */
         DATA_CHANGED,
-        /** A proxy refused the size of a part. */
+        /** A proxy rejected a part as too large. */
         PART_TOO_LARGE;
 
-        /** The name in JSON and metrics. */
+        /** Returns the name used in JSON and metrics. */
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** How long the remaining bytes take at the present rate; empty if the size is unknown, or nothing moves. */
+    /** Returns the estimated remaining time, or empty if the size is unknown or the transfer is stalled. */
     public Optional<Duration> remaining() {
         return totalBytes.isEmpty() || bytesPerSecond == 0
                 ? Optional.empty()

@@ -8,71 +8,74 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 
 /**
- * The data of a snapshot that is being sent. The transport reads it on one thread at a time, and always closes it. The
- * data must not change meanwhile.
+ * The data of an outbound snapshot. The transport reads it from one thread at a time, and always closes it. The data
+ * must not change during the transfer.
  *
- * <p>Use {@link #of(Path)} or {@link #of(InputStream, long)}. Implement this interface for data that still arrives over
- * a network, so that no thread waits for it, or for other data that can be read again.
+ * <p>Most applications use {@link #of(Path)} or {@link #of(InputStream, long)}. Implement this interface to supply data
+ * without blocking, or to make other data rewindable.
  */
 public interface SnapshotSource extends Closeable {
-    /** The size of data whose end is only known when it has been read. */
+    /** Indicates that the size is unknown until all data has been read. */
     long UNKNOWN_SIZE = -1;
 
     /**
-     * A file. It is opened before this method returns, so on POSIX systems it may be deleted afterwards. If it cannot
-     * be opened, the snapshot fails and is reported like any other failure.
+     * Returns a source for a file. The file is opened immediately, so on POSIX systems it may be deleted afterwards. If
+     * it cannot be opened, the snapshot is reported as failed.
      */
     static SnapshotSource of(Path file) {
         return FileSource.open(file);
     }
 
     /**
-     * An open file, from position 0 to its present size.
+     * Returns a source for an open file, from position 0 to its current size.
      *
-     * @throws IOException if its size cannot be read. The file is then closed
+     * @throws IOException if the size cannot be read, in which case the file is closed
      */
     static SnapshotSource of(FileChannel file) throws IOException {
         return FileSource.of(file);
     }
 
     /**
-     * Data that can be read only once. An upload of it resumes after a lost connection, but fails if the peer loses
-     * what it had stored.
+     * Returns a source that can be read only once. Its upload resumes after a lost connection, but fails if the peer
+     * loses the stored data.
      *
-     * @param data may be closed while a read blocks; the read should then end
-     * @param size in bytes, or {@link #UNKNOWN_SIZE}
-     * @throws IllegalArgumentException if {@code size} is below -1
+     * @param data the stream. Closing it should interrupt a blocked read
+     * @param size the size in bytes, or {@link #UNKNOWN_SIZE}
+     * @throws IllegalArgumentException if {@code size} is less than -1
      */
     static SnapshotSource of(InputStream data, long size) {
         return new StreamSource(data, size);
     }
 
     /**
-     * The size in bytes, or {@link #UNKNOWN_SIZE}. Called once, by the caller of {@code sendSnapshot}. With a size, the
-     * peer can reject data that will not fit before it is sent. The snapshot fails if the data has another size.
+     * Returns the size in bytes, or {@link #UNKNOWN_SIZE}. Called once, on the thread that calls {@code sendSnapshot}.
+     * A known size lets the peer reject oversized data early. The snapshot fails if the actual size differs.
      */
     long size();
 
     /**
-     * Reads the next bytes. May block, which holds a thread of the transport's pool, and should end on {@link #close}.
+     * Reads the next bytes. May block a thread of the transport's pool, and should return when the source is closed.
      *
-     * @param position where the previous read has ended; or 0 again, if {@link #canRewind} has returned true
-     * @param target has an accessible array, and space for at least one byte. Its position advances
-     * @return the number of bytes; -1 at the end; 0 if none has arrived yet, after which {@link #demand} is called
+     * @param position the end of the previous read, or 0 to rewind if {@link #canRewind} returned true
+     * @param target an array-backed buffer with at least one byte remaining, whose position must be advanced
+     * @return the number of bytes read, -1 at the end, or 0 if no data is available yet, in which case the transport
+     *     calls {@link #demand}
      * @throws IOException to fail the snapshot
      */
     int read(long position, ByteBuffer target) throws IOException;
 
     /**
-     * Asks to be notified of more data. Must not block.
+     * Requests a notification when more data is available. Must not block.
      *
-     * @param readable to be run once, on any thread, as soon as a read would not return 0. It does not block
+     * @param readable a non-blocking task to run once, on any thread, when a read would no longer return 0
      */
     default void demand(Runnable readable) {
         readable.run();
     }
 
-    /** Whether all bytes that have been read so far can be read again. Any thread; must not block. Default false. */
+    /**
+     * Returns whether the data read so far can be read again. False by default. Called on any thread; must not block.
+     */
     default boolean canRewind() {
         return false;
     }

@@ -1,9 +1,9 @@
 package dev.rafthttp;
 
-/** How the sending of a snapshot ended; raft's {@code SnapshotStatus}. */
+/** The result of sending a snapshot; etcd's {@code raft.SnapshotStatus}. */
 public enum SnapshotStatus {
-    /** The peer has stored the snapshot, and its Raft has taken the message. */
+    /** The peer stored the snapshot, and its Raft node accepted the message. */
     FINISH,
-    /** The snapshot did not arrive, or nobody knows whether it did. */
+    /** The snapshot was not delivered, or its outcome is unknown. */
     FAILURE
 }

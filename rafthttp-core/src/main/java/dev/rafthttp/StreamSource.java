@@ -5,12 +5,13 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
-/** The snapshot data in a stream. */
+/** Reads snapshot data from an input stream. */
 record StreamSource(InputStream data, long size) implements SnapshotSource {
     StreamSource {
         Objects.requireNonNull(data, "data");
         if (size < UNKNOWN_SIZE) {
-            throw new IllegalArgumentException("size is " + size + ": expected 0 or more, or -1 if it is unknown");
+            throw new IllegalArgumentException(
+                    "invalid snapshot size " + size + ": must be at least 0, or -1 if unknown");
         }
     }
 

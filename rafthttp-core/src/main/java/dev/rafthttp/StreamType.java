@@ -1,12 +1,10 @@
 package dev.rafthttp;
 
-/**
- * What a stream carries; etcd's {@code streamType}. Each lane except {@link Lane#PIPELINE} has its own type of streams.
- */
+/** The type of a stream; etcd's {@code streamType}. Each lane except {@link Lane#PIPELINE} has one. */
 public enum StreamType {
-    /** MsgApp only, as msgappv2 frames. */
+    /** The stream of {@link Lane#MSGAPP}, which uses etcd's msgappv2 encoding. */
     MSGAPP(Lane.MSGAPP),
-    /** Messages of every type. */
+    /** The stream of {@link Lane#MESSAGE}. */
     MESSAGE(Lane.MESSAGE);
 
     private final Lane lane;
@@ -15,12 +13,12 @@ public enum StreamType {
         this.lane = lane;
     }
 
-    /** The lane whose messages such a stream carries. */
+    /** Returns the lane that the stream belongs to. */
     public Lane lane() {
         return lane;
     }
 
-    /** The name in logs, metrics and JSON, which is the lane's. */
+    /** Returns the name used in logs, metrics and JSON. */
     public String label() {
         return lane.label();
     }

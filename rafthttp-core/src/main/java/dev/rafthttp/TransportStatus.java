@@ -7,10 +7,10 @@ import java.util.Optional;
 /**
  * The status of a transport.
  *
- * @param member this member
- * @param cluster the cluster it belongs to
- * @param peers its peers and remotes, by ID
- * @param removed the report of a peer that this member has been removed; empty if there is none
+ * @param member the local member's ID
+ * @param cluster the cluster ID
+ * @param peers the peers and remotes, sorted by ID
+ * @param removed the report that the local member was removed from the cluster, if any
  */
 public record TransportStatus(MemberId member, ClusterId cluster, List<PeerStatus> peers, Optional<Removal> removed) {
     /**

@@ -1,4 +1,4 @@
-/** The interfaces between a Raft node and the transport, and the transport's configuration and status. */
+/** The interfaces between a Raft node and the transport, and the transport's settings and status. */
 @NullMarked
 package dev.rafthttp;
 

@@ -18,8 +18,10 @@ class AccessLimitsTest {
     void shouldNameEveryError() {
         assertThatThrownBy(() -> new AccessLimits(15, 7, Duration.ZERO, -1, -1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("connections 15: expected at least 16; connections per member 7: expected at least 8;"
-                        + " header timeout PT0S: expected more than 0; body bytes per second -1: expected at least 0;"
-                        + " requests per second -1: expected at least 0");
+                .hasMessage("connections must be at least 16, but is 15;"
+                        + " connections per member must be at least 8, but is 7;"
+                        + " header timeout must be positive, but is PT0S;"
+                        + " body bytes per second must not be negative, but is -1;"
+                        + " requests per second must not be negative, but is -1");
     }
 }

@@ -37,7 +37,7 @@ class MemberIdTest {
     void shouldRefuseZeroAsAMemberButNotAsACluster() {
         assertThatThrownBy(() -> MemberId.parse("0"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("member ID is 0, which Raft keeps for \"no member\"");
+                .hasMessage("member ID must not be 0");
         assertThat(ClusterId.parse("0")).hasToString("0");
     }
 

@@ -54,7 +54,7 @@ class ServerVersionTest {
     void shouldRefuseNumbersThatNoMemberCouldRead(int major, int minor, int patch, String error) {
         assertThatThrownBy(() -> new ServerVersion(major, minor, patch))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage(error + ", not in 0 to 999999999");
+                .hasMessage(error + ", but must be between 0 and 999999999");
     }
 
     @ParameterizedTest

@@ -4,36 +4,37 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * An algorithm that compresses streams and snapshots between two members. {@code rafthttp-zstd} has the one that the protocol
- * defines. Any thread; each compressor and decompressor is used by one thread at a time, and is not closed during a call.
+ * A compression algorithm for streams and snapshots. {@code rafthttp-zstd} implements the one that the protocol
+ * defines.
  *
- * <p>The transport holds no lock during a call.
+ * <p>Implementations must be thread-safe. Each compressor and decompressor is used by one thread at a time, without a
+ * lock, and is never closed during a call.
  *
- * <p>The buffers may be direct or on the heap, and input may be read-only. Each call advances their positions.
+ * <p>Buffers may be direct or on the heap, and input buffers may be read-only. Each call must advance their positions.
  */
 public interface Compression {
-    /** The HTTP token by which members negotiate it, in lower case. */
+    /** Returns the lowercase HTTP token that identifies the algorithm during negotiation. */
     String name();
 
-    /** Begins the state of one stream. */
+    /** Creates a compressor for one stream. */
     Compressor newCompressor();
 
-    /** Begins the state of one stream, whose memory has a bound that no input can raise. */
+    /** Creates a decompressor for one stream. Its memory use must be bounded regardless of the input. */
     Decompressor newDecompressor();
 
-    /** The space that a compressor gets for so many bytes of input. */
+    /** Returns the output space that a compressor is given for an input of the given size. */
     static int maxCompressedBytes(int inputBytes) {
         return inputBytes + inputBytes / 64 + 128;
     }
 
-    /** Compresses consecutive pieces, each with the help of those before it. */
+    /** Compresses consecutive blocks, using earlier blocks as context. */
     interface Compressor extends AutoCloseable {
         /**
-         * Compresses all of the input, and flushes: the output so far decompresses to all input so far.
+         * Compresses all input and flushes, so that the output so far decompresses to the input so far.
          *
-         * @param output has at least {@link #maxCompressedBytes} remaining
-         * @param isLast whether the output is to end here. The next call then begins one that stands alone
-         * @throws IOException if that fails. It is not used again
+         * @param output a buffer with at least {@link #maxCompressedBytes} remaining
+         * @param isLast whether to end the compressed sequence. The next call then starts an independent one
+         * @throws IOException if compression fails. The compressor is not used again
          */
         void compress(ByteBuffer input, ByteBuffer output, boolean isLast) throws IOException;
 
@@ -41,12 +42,12 @@ public interface Compression {
         void close();
     }
 
-    /** Decompresses what one {@link Compressor} has written, in order. */
+    /** Decompresses the output of one {@link Compressor}, in order. */
     interface Decompressor extends AutoCloseable {
         /**
-         * Decompresses until all that the input has is in the output, or the output is full.
+         * Decompresses until the input is fully decoded or the output is full.
          *
-         * @throws IOException if the input is corrupt, or needs more memory than the bound. It is not used again
+         * @throws IOException if the input is corrupt or exceeds the memory bound. The decompressor is not used again
          */
         void decompress(ByteBuffer input, ByteBuffer output) throws IOException;
 

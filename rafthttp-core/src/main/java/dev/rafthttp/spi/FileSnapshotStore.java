@@ -22,28 +22,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Keeps the data of each received snapshot in a file of one directory, readable by its owner only, and then gives the
- * message to Raft. Thread-safe; a directory belongs to one store.
+ * Stores each received snapshot in an owner-only file, and then passes the message to Raft. Thread-safe. A directory
+ * must not be shared between stores.
  *
- * <p>A file under its final name is complete and durable. Only {@link #delete} removes it. Later data of the same
- * group, term and index replaces it, while those who read the earlier data go on reading that. Because Raft may be
- * about to read a file, only its sender or the leader of a later term may replace it.
+ * <p>A file under its final name is complete and durable, and remains until {@link #delete} is called. A later snapshot
+ * with the same group, term and index replaces it without affecting open readers. Because Raft may be about to read the
+ * file, only the same sender or the leader of a later term may replace it.
  */
 public final class FileSnapshotStore implements SnapshotReceiver {
     private static final HexFormat HEX = HexFormat.of();
     private static final Pattern NAME =
             Pattern.compile("(?:group-([0-9a-f]{16})-)?([0-9a-f]{16})-([0-9a-f]{16})\\.snap\\.db");
 
-    /** Files whose senders are remembered: more than arrive while Raft reads one of them. */
+    /** Exceeds the number of snapshots that can arrive while Raft reads one. */
     private static final int MAX_SENDERS = 1024;
 
     private final Path directory;
     private final long maxBytes;
 
-    /** The senders of the last files, oldest first. Guarded by itself, which is also held to replace a file. */
+    /** The senders of recent files, oldest first. Guarded by its own lock, which is also held to replace a file. */
     private final Map<Key, Sender> senders = new LinkedHashMap<>();
 
-    /** @param term in which the member was the leader */
+    /** @param term the term in which the member was the leader */
     private record Sender(MemberId member, long term) {
         boolean mayReplace(Sender earlier) {
             return member.equals(earlier.member) || Long.compareUnsigned(term, earlier.term) > 0;
@@ -51,14 +51,14 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * What identifies a snapshot. All three numbers are unsigned.
+     * Identifies a snapshot. All numbers are unsigned.
      *
-     * @param group the Raft group; 0 in a program with one group
-     * @param term of the last entry in the snapshot
-     * @param index of that entry
+     * @param group the group ID, or {@link Envelope#NO_GROUP}
+     * @param term the term of the snapshot's last entry
+     * @param index the index of the snapshot's last entry
      */
     public record Key(long group, long term, long index) {
-        /** The key of a MsgSnap's data. */
+        /** Returns the key for a MsgSnap. */
         public static Key of(Envelope snapshot) {
             SnapshotMetadata metadata = snapshot.message().getSnapshot().getMetadata();
             return new Key(snapshot.group(), metadata.getTerm(), metadata.getIndex());
@@ -66,23 +66,23 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * The data of one snapshot in the directory.
+     * A snapshot file in the directory.
      *
-     * @param key of the snapshot
-     * @param bytes its size
-     * @param stored when its last byte was written
+     * @param key the snapshot's key
+     * @param bytes the file size
+     * @param lastModified the time of the last write
      */
-    public record Stored(Key key, long bytes, Instant stored) {}
+    public record Stored(Key key, long bytes, Instant lastModified) {}
 
-    /** As {@link #FileSnapshotStore(Path, long)}, without a quota. */
+    /** Creates a store like {@link #FileSnapshotStore(Path, long)}, without a quota. */
     public FileSnapshotStore(Path directory) {
         this(directory, Long.MAX_VALUE);
     }
 
     /**
-     * Creates the directory if it does not exist.
+     * Creates a store, and its directory if necessary.
      *
-     * @param maxBytes of all files in the directory together, give or take 8 MiB for each that is being received
+     * @param maxBytes the quota for all files in the directory. Each transfer in progress may exceed it by 8 MiB
      * @throws UncheckedIOException if the directory cannot be created
      */
     public FileSnapshotStore(Path directory, long maxBytes) {
@@ -92,7 +92,7 @@ public final class FileSnapshotStore implements SnapshotReceiver {
             this.directory = directory.toRealPath();
         } catch (IOException e) {
             throw new UncheckedIOException(
-                    "cannot keep snapshots in " + directory.toAbsolutePath() + ": " + Failures.brief(e), e);
+                    "cannot create the snapshot directory " + directory.toAbsolutePath() + ": " + Failures.brief(e), e);
         }
     }
 
@@ -107,8 +107,8 @@ public final class FileSnapshotStore implements SnapshotReceiver {
         Key key = Key.of(snapshot);
         Sender sender = new Sender(snapshot.peer(), snapshot.message().getTerm());
         boolean isFirst = store(key, sender, data);
-        return raft.apply(snapshot).whenComplete((taken, failure) -> {
-            // Raft will not read the data, so any member may replace it.
+        return raft.apply(snapshot).whenComplete((accepted, failure) -> {
+            // Raft rejected the message and will not read the data, so any member may replace it.
             if (failure != null && isFirst) {
                 synchronized (senders) {
                     senders.remove(key, sender);
@@ -117,14 +117,14 @@ public final class FileSnapshotStore implements SnapshotReceiver {
         });
     }
 
-    /** Returns whether no earlier data of the same key is in use. */
+    /** Returns true unless the file replaces data that Raft may still use. */
     private boolean store(Key key, Sender sender, Path data) throws IOException {
         synchronized (senders) {
             Sender earlier = Files.exists(path(key)) ? senders.get(key) : null;
             if (earlier != null && !sender.mayReplace(earlier)) {
-                throw new IOException("member " + earlier.member + " has sent the snapshot of term "
-                        + Long.toUnsignedString(key.term) + " and index " + Long.toUnsignedString(key.index)
-                        + " already");
+                throw new IOException(
+                        "cannot replace the snapshot with term " + Long.toUnsignedString(key.term) + " and index "
+                                + Long.toUnsignedString(key.index) + ": member " + earlier.member + " already sent it");
             }
             SafeFiles.rename(data, path(key));
             senders.put(key, sender);
@@ -135,26 +135,29 @@ public final class FileSnapshotStore implements SnapshotReceiver {
         }
     }
 
-    /** What the disk and the quota allow. Lists the directory each time, because others may delete files. */
+    /**
+     * Returns the space allowed by the disk and the quota. Lists the directory, because files may be deleted
+     * externally.
+     */
     @Override
     public long freeBytes() throws IOException {
-        long ofQuota = maxBytes;
+        long quotaLeft = maxBytes;
         if (maxBytes < Long.MAX_VALUE) {
-            ofQuota -= SafeFiles.list(directory).values().stream()
+            quotaLeft -= SafeFiles.list(directory).values().stream()
                     .mapToLong(BasicFileAttributes::size)
                     .sum();
         }
-        return Math.max(0, Math.min(SnapshotReceiver.super.freeBytes(), ofQuota));
+        return Math.max(0, Math.min(SnapshotReceiver.super.freeBytes(), quotaLeft));
     }
 
-    /** The file with the data of a MsgSnap that Raft has been given. */
+    /** Returns the data file of a MsgSnap that was passed to {@code RaftCallback.processSnapshot}. */
     public Path path(Envelope snapshot) {
         return path(Key.of(snapshot));
     }
 
     /**
-     * The file of a snapshot, whether or not it exists: {@code TERM-INDEX.snap.db}, after {@code group-ID-} unless the
-     * group is 0. Each number has 16 hexadecimal digits, so that the names sort.
+     * Returns the path for a key, whether or not the file exists. The name is {@code TERM-INDEX.snap.db}, prefixed with
+     * {@code group-ID-} unless the group is 0. Numbers have 16 hexadecimal digits, so names sort numerically.
      */
     public Path path(Key key) {
         String prefix = key.group == 0 ? "" : "group-" + HEX.toHexDigits(key.group) + "-";
@@ -162,17 +165,17 @@ public final class FileSnapshotStore implements SnapshotReceiver {
     }
 
     /**
-     * Durably removes the data of a snapshot.
+     * Durably deletes a snapshot's file.
      *
-     * @return whether it existed
-     * @throws IOException if it cannot be removed
+     * @return whether the file existed
+     * @throws IOException if the file cannot be deleted
      */
     public boolean delete(Key key) throws IOException {
         return SafeFiles.delete(path(key));
     }
 
     /**
-     * Lists the complete snapshots by group, term and index.
+     * Lists the complete snapshots, sorted by group, term and index.
      *
      * @throws IOException if the directory cannot be read
      */

@@ -8,122 +8,118 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Follows what happens between this member and one peer, for metrics, events or a relay.
+ * Observes the link to one peer, typically for metrics.
  *
- * <p>Any thread may call it, also several at once; the events of one lane's streams in one direction come in order. No
- * method may block. They are called without a lock, and may call the transport. {@code sent} and {@code received} are
- * on the message path, and are called once for all messages of a type that were written or read together.
+ * <p>Methods may be called concurrently on any thread, and must not block. They are called without a lock, and may call
+ * the transport. Stream events are ordered per lane and direction. {@link #sent} and {@link #received} run on the
+ * message path, once for each batch of messages of one type.
  */
 public interface PeerListener {
-    /** Ignores everything. */
+    /** A listener that ignores all events. */
     PeerListener NONE = new PeerListener() {};
 
     /**
-     * The peer has been added. Everything before this call belongs to the peer, too.
+     * Called when the peer is started. Other events may precede this call.
      *
-     * @param status tells, at any time, what is not counted as an event, such as the length of queues
+     * @param status supplies the current values of gauges, such as queue lengths
      */
     default void started(Supplier<PeerStatus> status) {}
 
-    /** The peer has been removed, or the transport closes. What ends late may still be counted afterwards. */
+    /** Called when the peer is removed or the transport closes. Events for pending work may still follow. */
     default void closed() {}
 
     /**
-     * Messages are being written to a stream, or one to a post.
+     * Called when messages are written to a stream or post.
      *
-     * @param messages how many there are, 1 or more, all of this type
+     * @param messages the number of messages, at least 1
      * @param bytes the size of their frames or of the post
      */
     default void sent(Lane lane, MessageType type, int messages, long bytes) {}
 
     /**
-     * Messages came from the peer, and were given to Raft or to a backlog in front of it.
+     * Called when received messages are passed to Raft or to its backlog.
      *
-     * @param messages how many there were, 1 or more, all of this type
+     * @param messages the number of messages, at least 1
      * @param bytes the size of their frames or of the post
      */
     default void received(Lane lane, MessageType type, int messages, long bytes) {}
 
     /**
-     * A message was dropped.
+     * Called when a message is dropped.
      *
-     * @param direction {@code OUTBOUND} for a message to the peer
-     * @param group unsigned; 0 for the single group
+     * @param group the unsigned group ID, or 0 outside groups
      */
     default void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {}
 
     /**
-     * Explains a message to the peer that is {@linkplain #dropped dropped} as {@link DropReason#TOO_LARGE}.
+     * Provides details about an outbound message that is {@linkplain #dropped dropped} as {@link DropReason#TOO_LARGE}.
      *
-     * @param error names the size, the limit and the remedy
+     * @param error describes the size, the limit and the remedy
      */
     default void tooLarge(long group, MessageType type, String error) {}
 
-    /** A stream or post failed, and nobody knows whether the peer has these messages. */
+    /** Called when a stream or post fails, and it is unknown whether the peer received the messages. */
     default void inDoubt(Lane lane, long messages) {}
 
-    /** Raft failed to take a message that came from the peer. */
+    /** Called when Raft fails to process a received message. */
     default void processFailed(Lane lane, MessageType type) {}
 
-    /** A stream is open. */
+    /** Called when a stream opens. */
     default void streamOpened(StreamType type, Direction direction) {}
 
     /**
-     * A stream has closed. An inbound stream may close before it has been reported as open.
+     * Called when a stream closes. An inbound stream may close before it is reported as open.
      *
-     * @param cause a {@link Reopening} if it has ended properly, and the next stream is expected at once
+     * @param cause the reason, which is not always a failure: streams are also closed in order to renew them
      */
     default void streamClosed(StreamType type, Direction direction, Throwable cause) {}
 
-    /** A dial of a stream failed, or was given up. */
+    /** Called when a dial fails or is aborted. */
     default void dialFailed(StreamType type, RaftTransportException cause) {}
 
-    /** The peer announces its version: in its request for a stream, or in its response to one. */
+    /** Called when the peer announces its version in a stream request or response. */
     default void versionAnnounced(ServerVersion version) {}
 
-    /**
-     * A stream to the peer was closed because of this member: its encoder, its sink or other code threw an exception.
-     */
+    /** Called when an outbound stream is closed because local code, such as the encoder, threw an exception. */
     default void streamFailed(Lane lane) {}
 
-    /** A stream from the peer was closed because its bytes were not frames. */
+    /** Called when an inbound stream is closed because of an invalid frame. */
     default void streamCorrupted(Lane lane) {}
 
-    /** The peer became active, or is no longer active. */
+    /** Called when the peer becomes active or inactive. */
     default void activeChanged(boolean active) {}
 
-    /** Raft was told that the peer is unreachable. */
+    /** Called when the peer is reported to Raft as unreachable. */
     default void unreachable() {}
 
     /**
-     * The transfer of a snapshot with its data has ended.
+     * Called when the transfer of a snapshot with data ends.
      *
-     * @param succeeded whether the receiver has stored the data, and its Raft has taken the message
-     * @param bytes how many were transferred, of the message and the data
-     * @param nanos how long the transfer took
+     * @param succeeded whether the receiver stored the data and its Raft node accepted the message
+     * @param bytes the bytes transferred, including the message
+     * @param nanos the duration of the transfer
      */
     default void snapshotEnded(Direction direction, boolean succeeded, long bytes, long nanos) {}
 
     /**
-     * The result of sending a MsgSnap, with or without separate data, is about to be reported to Raft.
+     * Called before the result of sending a MsgSnap, with or without separate data, is reported to Raft.
      *
-     * @param group unsigned; 0 for the single group
-     * @param failure why it failed, for operators; empty if the peer received it
+     * @param group the unsigned group ID, or 0 outside groups
+     * @param failure the cause of the failure in human-readable form, or empty on success
      */
     default void snapshotReported(long group, Optional<String> failure) {}
 
-    /** A snapshot is still under way, in either direction. Called at most once per second for each. */
+    /** Called at most once per second for each snapshot transfer in progress. */
     default void snapshotProgress(SnapshotProgress progress) {}
 
-    /** The transfer of a snapshot was interrupted, and goes on. */
+    /** Called when an interrupted snapshot transfer is retried. */
     default void snapshotRetried(Direction direction, SnapshotProgress.RetryReason reason) {}
 
-    /** A link heartbeat or probe got a response after this many nanoseconds. */
+    /** Called with the round-trip time of a link heartbeat or probe. */
     default void roundTrip(Lane lane, long nanos) {}
 }

@@ -12,39 +12,38 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Takes the snapshots that peers send with data; the role of etcd's {@code snap.Snapshotter}. {@link FileSnapshotStore}
- * is the usual one.
+ * Receives snapshots with separate data, like etcd's {@code snap.Snapshotter}. {@link FileSnapshotStore} is the
+ * standard implementation.
  *
- * <p>However a snapshot arrives, the transport first writes its data to a file in {@link #directory}, and then calls
- * {@link #receive}. So resuming, checksums and disk limits hold for every receiver.
+ * <p>The transport always writes the data to a file in {@link #directory} before it calls {@link #receive}, so
+ * resuming, checksums and disk limits work for every receiver.
  *
- * <p>Called by several of the transport's threads at a time, without a lock. Every method may block.
+ * <p>Methods are called concurrently on the transport's threads, without a lock, and may block.
  */
 public interface SnapshotReceiver {
     /**
-     * Where the transport keeps the data that is arriving, in files named {@code upload-*}. It must exist, always be
-     * the same, and belong to one transport.
+     * Returns the directory for incoming data, where the transport creates files named {@code upload-*}. The directory
+     * must exist, must not change, and must not be shared between transports.
      */
     Path directory();
 
     /**
-     * Takes one snapshot: normally stores the data durably, and then gives the message to Raft.
+     * Receives a snapshot. Implementations usually store the data durably and then call {@code raft}.
      *
-     * @param snapshot the MsgSnap, with its sender and group. Two groups may use the same term and index
-     * @param data a file in {@link #directory} that is complete, verified and synced. This method may move it;
-     *     otherwise it is deleted when the stage completes
-     * @param raft passes a message to the transport's {@link RaftCallback}. It does not throw, but returns a failed
-     *     stage
-     * @return normally the result of {@code raft}. The sender reports success or failure when it completes. A {@link
-     *     RemovedMemberException} reaches the sender as its removal from the cluster
-     * @throws IOException if the data was not stored. The sender gets the exception's message
+     * @param snapshot the MsgSnap with its sender and group. Different groups may use the same term and index
+     * @param data a complete, verified and synced file in {@link #directory}. Unless this method moves the file, it is
+     *     deleted when the stage completes
+     * @param raft passes a message to {@link RaftCallback#processSnapshot}. Returns a failed stage instead of throwing
+     * @return a stage whose result is reported to the sender, usually the one from {@code raft}. A {@link
+     *     RemovedMemberException} informs the sender that it was removed from the cluster
+     * @throws IOException if the data cannot be stored. The exception's message is returned to the sender
      */
     CompletionStage<Void> receive(Envelope snapshot, Path data, Function<Envelope, CompletionStage<Void>> raft)
             throws IOException;
 
     /**
-     * How many more bytes the transport may write to the directory; 0 or more. Default: as many as leave 5% of the disk
-     * free, at most 1 GiB, because Raft's log may need them.
+     * Returns the number of bytes that the transport may still write to the directory, at least 0. The default reserves
+     * 5% of the disk, up to 1 GiB, for Raft's log.
      */
     default long freeBytes() throws IOException {
         FileStore disk = Files.getFileStore(directory());
@@ -53,18 +52,18 @@ public interface SnapshotReceiver {
     }
 
     /**
-     * Called before a snapshot is rejected for lack of space. A receiver may delete stored data, but should do so only
-     * if that frees enough. Default: does nothing.
+     * Called before a snapshot is rejected for lack of space. Implementations may delete stored data, but should do so
+     * only if that frees enough. Does nothing by default.
      *
-     * @param neededBytes what {@link #freeBytes} must return for the snapshot to continue
+     * @param neededBytes the value that {@link #freeBytes} must reach for the transfer to continue
      */
     default void reclaimSpace(long neededBytes) throws IOException {}
 
     /**
-     * Called before a snapshot's data is accepted. Default: admits all.
+     * Called before a snapshot's data is accepted. Admits every snapshot by default.
      *
-     * @param partialBytes how many bytes of it an earlier attempt has left in the directory
-     * @throws IOException to reject the snapshot. The sender gets the exception's message
+     * @param partialBytes the bytes that an earlier attempt left in the directory
+     * @throws IOException to reject the snapshot. The exception's message is returned to the sender
      */
     default void admit(MemberId sender, long partialBytes) throws IOException {}
 }

@@ -3,25 +3,20 @@ package dev.rafthttp.spi;
 import dev.rafthttp.MemberId;
 
 /**
- * Follows what a transport does, for metrics or events. Implementations must be thread-safe and fast. If
- * one throws an exception, the exception is logged, and has no other effect.
- *
- * @see PeerListener
+ * Creates a {@link PeerListener} for each peer of a transport. Implementations must be thread-safe and fast. Their
+ * exceptions are logged and otherwise ignored.
  */
 @FunctionalInterface
 public interface TransportListener {
-    /** Ignores everything. */
+    /** A listener that ignores all events. */
     TransportListener NONE = id -> PeerListener.NONE;
 
-    /**
-     * The listener for one peer. The transport calls this once when the peer is added, so that no message has to look
-     * them up. IDs come from the configuration, never from a request.
-     */
+    /** Returns the listener for a peer or remote. Called once, when the member is added. */
     PeerListener forPeer(MemberId id);
 
     /**
-     * The listener for a member that is not a peer, to which Raft sends a message. The transport calls this for every
-     * such message, which is then {@linkplain PeerListener#dropped dropped}.
+     * Returns the listener for a recipient that is not a peer. Called for every such message, which is then {@linkplain
+     * PeerListener#dropped dropped}.
      */
     default PeerListener forUnknown(MemberId id) {
         return forPeer(id);

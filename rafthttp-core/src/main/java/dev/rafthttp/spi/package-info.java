@@ -1,4 +1,4 @@
-/** What an integrator implements or plugs in: the storage of snapshots, and listeners for metrics and events. */
+/** Extension points: snapshot storage, compression and listeners. */
 @NullMarked
 package dev.rafthttp.spi;
 

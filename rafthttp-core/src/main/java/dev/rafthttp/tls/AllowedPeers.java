@@ -6,52 +6,51 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Limits which certificates of the trusted CA peers may have; etcd's {@code AllowedCNs} and {@code AllowedHostnames}.
- * Only one of the two lists may have entries. Without entries, all certificates of the CA are allowed.
+ * Restricts which certificates from the trusted CA are accepted; etcd's {@code AllowedCNs} and {@code
+ * AllowedHostnames}. At least one list must be empty. If both are, every certificate from the CA is accepted.
  *
- * @param commonNames a peer's certificate must have one of these as its CN, with the same case
- * @param hostnames a peer's certificate must be valid for one of these: its subject alternative names include the host
- *     name, the IP address, or the host name with {@code *} as its first label. The CN does not count
+ * @param commonNames the allowed CNs, compared case-sensitively
+ * @param hostnames the allowed host names or IP addresses. One must match a subject alternative name of the
+ *     certificate, which may have {@code *} as its first label. The CN is ignored
  */
 public record AllowedPeers(List<String> commonNames, List<String> hostnames) {
-    /** Every certificate of the trusted CA is allowed. */
+    /** Allows every certificate from the trusted CA. */
     public static final AllowedPeers ANY = new AllowedPeers(List.of(), List.of());
 
     /**
-     * Checks the lists against each other.
+     * Validates the lists.
      *
-     * @throws IllegalArgumentException if both lists have entries, or an entry is empty; its message has the values
+     * @throws IllegalArgumentException if both lists have entries, or if an entry is empty
      */
     public AllowedPeers {
         commonNames = List.copyOf(commonNames);
         hostnames = List.copyOf(hostnames);
         if (!commonNames.isEmpty() && !hostnames.isEmpty()) {
             throw new IllegalArgumentException(
-                    "allowed CNs and allowed host names are mutually exclusive, but there are the CNs " + commonNames
-                            + " and the host names " + hostnames);
+                    "allowed CNs " + commonNames + " and allowed host names " + hostnames + " are mutually exclusive");
         }
         if (commonNames.contains("") || hostnames.contains("")) {
-            throw new IllegalArgumentException("allowed CNs " + commonNames + " or host names " + hostnames
-                    + " have an entry that is empty; expected 1 character or more");
+            throw new IllegalArgumentException(
+                    "allowed CNs and host names must not be empty strings: " + commonNames + ", " + hostnames);
         }
     }
 
-    /** Allows certificates with one of these CNs; etcd's {@code --peer-cert-allowed-cn}. */
+    /** Allows certificates with one of the given CNs; etcd's {@code --peer-cert-allowed-cn}. */
     public static AllowedPeers ofCommonNames(String... commonNames) {
         return new AllowedPeers(List.of(commonNames), List.of());
     }
 
-    /** Allows certificates for one of these hosts; etcd's {@code --peer-cert-allowed-hostname}. */
+    /** Allows certificates for one of the given hosts; etcd's {@code --peer-cert-allowed-hostname}. */
     public static AllowedPeers ofHostnames(String... hostnames) {
         return new AllowedPeers(List.of(), List.of(hostnames));
     }
 
-    /** Whether both lists are empty, so that every certificate of the trusted CA is allowed. */
+    /** Returns whether every certificate from the trusted CA is allowed. */
     public boolean isAny() {
         return commonNames.isEmpty() && hostnames.isEmpty();
     }
 
-    /** Why a certificate of the trusted CA is not allowed, in words; empty if it is. */
+    /** Returns the reason for rejecting a certificate from the trusted CA, or empty if it is allowed. */
     public Optional<String> rejectionReason(X509Certificate certificate) {
         if (!commonNames.isEmpty()) {
             Optional<String> name = CertificateNames.commonName(certificate);

@@ -11,23 +11,22 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Decides which members a certificate may speak for: those whose names it contains. The transport checks this whenever
- * a member opens a stream, posts, or is dialled. A change of the member's URLs or name therefore takes effect at once.
+ * Binds certificates to members: a certificate authenticates a member if it contains that member's name. The transport
+ * checks the binding on every stream, post and dial, so changes to a member's URLs or name apply immediately.
+ * Immutable.
  *
- * <p>A name is given as a template. {@code {id}} stands for the member's ID in hexadecimal, {@code {name}} for the name
- * that people gave it, and {@code {host}} for the host in one of its URLs.
+ * <p>Names are defined by templates. {@code {id}} expands to the member's hexadecimal ID, {@code {name}} to its
+ * human-readable name, and {@code {host}} to the host of any of its URLs.
  *
  * <table>
- * <caption>Forms of templates</caption>
- * <tr><td>{@code spiffe://example.org/member/{name}}</td><td>a URI among the subject alternative names</td></tr>
- * <tr><td>{@code {name}.example.org}</td><td>a host for which the certificate is valid, or an IP address</td></tr>
- * <tr><td>{@code CN={name}}</td><td>the common name of the subject</td></tr>
+ * <caption>Template forms</caption>
+ * <tr><td>{@code spiffe://example.org/member/{name}}</td><td>a URI subject alternative name</td></tr>
+ * <tr><td>{@code {name}.example.org}</td><td>a host name or IP address for which the certificate is valid</td></tr>
+ * <tr><td>{@code CN={name}}</td><td>the subject's common name</td></tr>
  * </table>
- *
- * Immutable.
  */
 public final class MemberBinding {
-    /** The placeholders of templates, for messages. */
+    /** The supported placeholders, formatted for error messages. */
     public static final String PLACEHOLDERS = "{name}, {id} or {host}";
 
     private static final String NAME = "{name}";
@@ -35,13 +34,10 @@ public final class MemberBinding {
     private static final String HOST = "{host}";
     private static final String COMMON_NAME = "CN=";
 
-    /**
-     * A certificate speaks for the members whose hosts it names. A certificate that all members share therefore speaks
-     * for all of them.
-     */
+    /** Binds a certificate to every member whose host it names. A shared certificate authenticates all members. */
     public static final MemberBinding BY_HOST = new MemberBinding(List.of(HOST), MemberId::toString);
 
-    /** Every certificate speaks for every member. */
+    /** Lets every trusted certificate authenticate every member. */
     public static final MemberBinding NONE = new MemberBinding(List.of(), MemberId::toString);
 
     private final List<String> templates;
@@ -53,81 +49,80 @@ public final class MemberBinding {
     }
 
     /**
-     * A certificate speaks for a member if it contains the name that one of the templates gives that member.
+     * Returns a binding that requires a certificate to match one of the templates.
      *
-     * @param templates one or more
-     * @param names gives the name that people gave a member; must be quick, and must not block
-     * @throws IllegalArgumentException if there is no template, or if a template gives all members the same name
+     * @param names returns a member's human-readable name. Must be fast and must not block
+     * @throws IllegalArgumentException if {@code templates} is empty, or if a template has no placeholder
      */
     public static MemberBinding byName(List<String> templates, Function<MemberId, String> names) {
         if (templates.isEmpty()) {
-            throw new IllegalArgumentException("no name of a member's certificate: expected one with " + PLACEHOLDERS);
+            throw new IllegalArgumentException("at least one certificate name template is required");
         }
         for (String template : templates) {
             if (!template.contains(NAME) && !template.contains(ID) && !template.contains(HOST)) {
                 throw new IllegalArgumentException("the name \"" + template
-                        + "\" would bind a certificate to all members: expected one with " + PLACEHOLDERS);
+                        + "\" would bind a certificate to all members: it must contain " + PLACEHOLDERS);
             }
         }
         return new MemberBinding(List.copyOf(templates), names);
     }
 
-    /** The same for members whose names are their IDs, in hexadecimal. */
+    /** Returns a binding like {@link #byName(List, Function)}, in which a member's name is its hexadecimal ID. */
     public static MemberBinding byName(String... templates) {
         return byName(List.of(templates), MemberId::toString);
     }
 
-    /** The templates; empty if every certificate speaks for every member. */
+    /** Returns the templates, or an empty list for {@link #NONE}. */
     public List<String> templates() {
         return templates;
     }
 
     /**
-     * Why a certificate must not speak for a member, in words; empty if it may.
+     * Returns the reason why a certificate does not authenticate a member, or empty if it does.
      *
-     * @param urls where the member is reached
+     * @param urls the member's peer URLs
      */
     public Optional<String> rejectionReason(X509Certificate certificate, MemberId member, List<URI> urls) {
-        boolean mayPass =
-                templates.isEmpty() || expectedNames(member, urls).stream().anyMatch(name -> has(certificate, name));
-        return mayPass
+        boolean matches = templates.isEmpty()
+                || expectedNames(member, urls).stream().anyMatch(name -> contains(certificate, name));
+        return matches
                 ? Optional.empty()
-                : Optional.of("the certificate of " + CertificateNames.describe(certificate) + " is not that of member "
-                        + member + ", which has the name " + describeExpectedNames(member, urls));
+                : Optional.of("the certificate of " + CertificateNames.describe(certificate) + " does not match member "
+                        + member + ", whose expected name is " + describeExpectedNames(member, urls));
     }
 
-    /** The names that would bind a certificate to a member, for messages. One of them is enough. */
+    /** Returns the {@linkplain #expectedNames expected names}, formatted for error messages. */
     public String describeExpectedNames(MemberId member, List<URI> urls) {
         return CertificateNames.shortened(String.join(" or ", expectedNames(member, urls)));
     }
 
     /**
-     * Why a certificate must not respond for a member that was dialled, in words; empty if it may. A URI that names the
-     * member replaces the host, because SPIFFE certificates name no hosts.
+     * Returns the reason why a server certificate does not authenticate a dialed member, or empty if it does. A URI
+     * that identifies the member replaces host verification, because SPIFFE certificates contain no host names.
      *
-     * @param url the dialled URL. TLS has already compared the certificate with its host, unless {@link
-     *     #hasUriTemplate}
+     * @param url the dialed URL. TLS has already verified its host, unless {@link #hasUriTemplate} is true
      */
     public Optional<String> serverRejectionReason(X509Certificate certificate, MemberId member, URI url) {
-        List<URI> dialled = List.of(url);
+        List<URI> dialed = List.of(url);
         if (!hasUriTemplate()) {
-            return templates.contains(HOST) ? Optional.empty() : rejectionReason(certificate, member, dialled);
+            return templates.contains(HOST) ? Optional.empty() : rejectionReason(certificate, member, dialed);
         }
         boolean hasUri =
-                expectedNames(member, dialled).stream().anyMatch(name -> isUri(name) && has(certificate, name));
+                expectedNames(member, dialed).stream().anyMatch(name -> isUri(name) && contains(certificate, name));
         String host = UrlHost.of(url).name();
         return hasUri || CertificateNames.isForHost(certificate, host)
-                ? rejectionReason(certificate, member, dialled)
-                : Optional.of("the certificate of " + CertificateNames.describe(certificate) + " has neither the host "
-                        + CertificateNames.shortened(host) + " nor a URI of member " + member);
+                ? rejectionReason(certificate, member, dialed)
+                : Optional.of(
+                        "the certificate of " + CertificateNames.describe(certificate) + " contains neither the host "
+                                + CertificateNames.shortened(host) + " nor a URI of member " + member);
     }
 
-    /** Whether a URI may replace the host. If so, TLS itself must not check the host. */
+    /** Returns whether a URI may replace host verification, in which case TLS must not verify the host. */
     public boolean hasUriTemplate() {
         return templates.stream().anyMatch(MemberBinding::isUri);
     }
 
-    /** The names that bind a certificate to a member at these URLs. One of them is enough. */
+    /** Returns the names that identify a member with the given URLs. A certificate must contain one of them. */
     public List<String> expectedNames(MemberId member, List<URI> urls) {
         List<String> all = new ArrayList<>();
         for (String template : templates) {
@@ -141,7 +136,7 @@ public final class MemberBinding {
         return all;
     }
 
-    private static boolean has(X509Certificate certificate, String name) {
+    private static boolean contains(X509Certificate certificate, String name) {
         if (isUri(name)) {
             return CertificateNames.hasUri(certificate, name);
         }

@@ -5,22 +5,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How one member uses TLS with its peers: its PEM files, and which peers it trusts; etcd's {@code transport.TLSInfo}.
- * The member shows the same certificate whether it dials or is dialled. The files are read again when they change.
+ * The TLS settings for peer connections; etcd's {@code transport.TLSInfo}. A member presents the same certificate as a
+ * client and as a server. Files are reloaded when they change.
  *
- * @param certFile this member's certificate, followed by those of intermediate CAs. Its subject alternative names must
- *     include the hosts and IP addresses in this member's peer URLs
- * @param keyFile the certificate's private key, PKCS#8, PKCS#1 or SEC1, not encrypted
- * @param trustedCaFile the CAs that may issue the peers' certificates; empty: those that the JVM trusts by default
- * @param clientCertAuth whether peers that dial must have a certificate of the trusted CA. Peers that are dialled
- *     always must
- * @param allowed which certificates of the trusted CA peers may have, whether they dial or are dialled
- * @param crlFile the lists of certificates that the CAs have revoked; empty: none is revoked
- * @param binding which members a certificate may speak for. Peers that dial are checked only if they must have a
- *     certificate
- * @param minVersion the oldest version of TLS to accept. Cipher suites are those that the JVM and Jetty consider safe
- * @param renewal within which time after a change of the files, or of a peer's certificate, this member opens the
- *     streams again that it has dialled; more than 0
+ * @param certFile the member's PEM certificate, followed by any intermediate certificates. Its subject alternative
+ *     names must include the hosts of the member's peer URLs
+ * @param keyFile the unencrypted private key, in PKCS#8, PKCS#1 or SEC1 format
+ * @param trustedCaFile the CAs that issue peer certificates, or empty for the JVM's trust store
+ * @param clientCertAuth whether to require client certificates. Server certificates are always verified
+ * @param allowed restricts the accepted client and server certificates
+ * @param crlFile the certificate revocation lists, if any
+ * @param binding binds certificates to members. Applies to clients only if {@code clientCertAuth} is set
+ * @param minVersion the minimum TLS version. Cipher suites follow the defaults of the JVM and Jetty
+ * @param renewal the time within which dialed streams are reopened after the local files or a peer's certificate
+ *     change. Must be positive
  */
 public record PeerTls(
         Path certFile,
@@ -33,34 +31,35 @@ public record PeerTls(
         TlsVersion minVersion,
         Duration renewal) {
 
-    /** Long enough that many members do not open all their streams at once, and short beside any certificate's life. */
+    /**
+     * The default renewal period, which is long enough to spread out reconnects and far below a certificate's lifetime.
+     */
     public static final Duration DEFAULT_RENEWAL = Duration.ofMinutes(1);
 
-    /** Stands for both {@link #certFile} and {@link #keyFile} of a member that has no certificate, and uses TLS only to dial. */
+    /** The value of {@link #certFile} and {@link #keyFile} for a member without a certificate. */
     public static final Path NO_FILE = Path.of("(none)");
 
     /**
-     * Checks that the values fit together. The files are checked when the transport is built.
+     * Validates the combination of settings. The files are read by the transport's builder.
      *
-     * @throws IllegalArgumentException if peers that dial must have a certificate, but there is no trusted CA file; or
-     *     if only some certificates are allowed, but peers that dial need none; or if the time to renew streams is
-     *     not positive
+     * @throws IllegalArgumentException if {@code clientCertAuth} is set without a trusted CA file, if {@code allowed}
+     *     is restricted without {@code clientCertAuth}, or if {@code renewal} is not positive
      */
     public PeerTls {
         if (clientCertAuth && trustedCaFile.isEmpty()) {
-            throw new IllegalArgumentException("peers must show a certificate, but there is no trusted CA file: any"
-                    + " certificate of a public CA would be accepted");
+            throw new IllegalArgumentException("client certificate authentication requires a trusted CA file;"
+                    + " otherwise any certificate from a public CA would be accepted");
         }
         if (!clientCertAuth && !allowed.isAny()) {
-            throw new IllegalArgumentException("only some certificates are allowed, by CN " + allowed.commonNames()
-                    + " or host name " + allowed.hostnames() + ", but peers that dial need no certificate");
+            throw new IllegalArgumentException("allowed CNs " + allowed.commonNames() + " and host names "
+                    + allowed.hostnames() + " require client certificate authentication");
         }
         if (renewal.isZero() || renewal.isNegative()) {
-            throw new IllegalArgumentException("the time to renew streams is " + renewal + ": expected more than 0");
+            throw new IllegalArgumentException("the renewal period must be positive, but is " + renewal);
         }
     }
 
-    /** This member shows its certificate, which peers verify. Peers that dial need no certificate. */
+    /** Returns settings for server authentication only. Client certificates are not required. */
     public static PeerTls of(Path certFile, Path keyFile) {
         return new PeerTls(
                 certFile,
@@ -74,14 +73,13 @@ public record PeerTls(
                 DEFAULT_RENEWAL);
     }
 
-    /** This member has no certificate, and verifies the peers that it dials by these CAs. Only for dialling: its listener is plain. */
+    /** Returns settings without a certificate, which verify dialed peers against the given CAs. Only for dialing. */
     public static PeerTls trustOnly(Path trustedCaFile) {
         return of(NO_FILE, NO_FILE).withTrustedCa(trustedCaFile);
     }
 
     /**
-     * Both ends of every connection have a certificate of one CA. Each end checks that the other's comes from that CA
-     * and belongs to the right member.
+     * Returns settings for mutual TLS. Each end verifies the other's certificate against the CA and the member binding.
      */
     public static PeerTls mutual(Path certFile, Path keyFile, Path trustedCaFile) {
         return new PeerTls(
@@ -96,21 +94,21 @@ public record PeerTls(
                 DEFAULT_RENEWAL);
     }
 
-    /** A copy that verifies peers against these CAs instead of the JVM's trust store. */
+    /** Returns a copy that verifies peers against the given CAs instead of the JVM's trust store. */
     public PeerTls withTrustedCa(Path file) {
         return new PeerTls(
                 certFile, keyFile, Optional.of(file), clientCertAuth, allowed, crlFile, binding, minVersion, renewal);
     }
 
-    /** Whether this member has a certificate to show; see {@link #NO_FILE}. */
+    /** Returns whether the member has a certificate; see {@link #NO_FILE}. */
     public boolean hasCertificate() {
         return !certFile.equals(NO_FILE) || !keyFile.equals(NO_FILE);
     }
 
     /**
-     * A copy that allows only these peers, whether they dial or are dialled.
+     * Returns a copy that accepts only the given peers, as clients and as servers.
      *
-     * @throws IllegalArgumentException if peers that dial need no certificate
+     * @throws IllegalArgumentException if client certificates are not required
      */
     public PeerTls withAllowedPeers(AllowedPeers peers) {
         return new PeerTls(
@@ -118,10 +116,9 @@ public record PeerTls(
     }
 
     /**
-     * A copy that refuses the certificates that a file lists as revoked, whether the peer dials or is dialled. The file
-     * is read again when it changes.
+     * Returns a copy that rejects revoked client and server certificates. The file is reloaded when it changes.
      *
-     * @param file CRLs, one or more, in PEM or DER; at most 1 MiB
+     * @param file one or more CRLs in PEM or DER format, at most 1 MiB
      */
     public PeerTls withCrl(Path file) {
         return new PeerTls(
@@ -136,34 +133,31 @@ public record PeerTls(
                 renewal);
     }
 
-    /**
-     * A copy that binds certificates to members by these names. Without this call, a member's certificate must name the
-     * host in one of its URLs: {@link MemberBinding#BY_HOST}.
-     */
+    /** Returns a copy with the given member binding. The default is {@link MemberBinding#BY_HOST}. */
     public PeerTls withBinding(MemberBinding names) {
         return new PeerTls(
                 certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, names, minVersion, renewal);
     }
 
-    /** A copy that accepts no older version of TLS. Default TLS 1.2. */
+    /** Returns a copy with the given minimum TLS version. The default is TLS 1.2. */
     public PeerTls withMinVersion(TlsVersion version) {
         return new PeerTls(
                 certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, version, renewal);
     }
 
     /**
-     * A copy with another time within which streams get new certificates. Default {@link #DEFAULT_RENEWAL}.
+     * Returns a copy with the given {@link #renewal} period. The default is {@link #DEFAULT_RENEWAL}.
      *
-     * @throws IllegalArgumentException if it is not positive
+     * @throws IllegalArgumentException if the period is not positive
      */
-    public PeerTls withRenewal(Duration time) {
+    public PeerTls withRenewal(Duration period) {
         return new PeerTls(
-                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, minVersion, time);
+                certFile, keyFile, trustedCaFile, clientCertAuth, allowed, crlFile, binding, minVersion, period);
     }
 
     /**
-     * How long one step of a renewal may take: to notice changed files, to notice a peer's changed certificate, and to
-     * wait for the turn of one of two streams.
+     * Returns the time allowed for each step of a renewal: detecting changed files, detecting a peer's new certificate,
+     * and staggering the two streams.
      */
     public Duration renewalStep() {
         return renewal.dividedBy(8);

@@ -3,9 +3,9 @@ package dev.rafthttp.tls;
 import java.util.Arrays;
 import java.util.List;
 
-/** The versions of TLS that members speak, the oldest first. Versions before TLS 1.2 are broken. */
+/** The supported TLS versions, oldest first. */
 public enum TlsVersion {
-    /** RFC 5246. The newest that etcd's members accept, up to etcd 3.5 at least. */
+    /** RFC 5246. The newest version that etcd accepts from peers, at least up to etcd 3.5. */
     TLS_1_2("1.2"),
 
     /** RFC 8446. */
@@ -18,19 +18,19 @@ public enum TlsVersion {
     }
 
     /**
-     * Reads a version as etcd's options have it: {@code TLS1.2} or {@code TLS1.3}.
+     * Parses a version in the format of etcd's options: {@code TLS1.2} or {@code TLS1.3}.
      *
-     * @throws IllegalArgumentException if the text is something else
+     * @throws IllegalArgumentException if the version is unknown
      */
     public static TlsVersion parse(String text) {
         return Arrays.stream(values())
                 .filter(version -> version.toString().equals(text))
                 .findFirst()
-                .orElseThrow(
-                        () -> new IllegalArgumentException("\"" + text + "\": expected one of " + List.of(values())));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "unknown TLS version \"" + text + "\": expected one of " + List.of(values())));
     }
 
-    /** The JSSE names of this version and all newer ones. */
+    /** Returns the JSSE protocol names of this version and all newer ones. */
     public String[] enabledProtocols() {
         return Arrays.stream(values())
                 .filter(version -> version.compareTo(this) >= 0)
@@ -38,7 +38,7 @@ public enum TlsVersion {
                 .toArray(String[]::new);
     }
 
-    /** Its name in etcd's options. */
+    /** Returns the name used in etcd's options. */
     @Override
     public String toString() {
         return "TLS" + number;

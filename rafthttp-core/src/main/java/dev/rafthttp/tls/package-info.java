@@ -1,4 +1,4 @@
-/** The options of peer TLS. */
+/** TLS settings for peer connections. */
 @NullMarked
 package dev.rafthttp.tls;
 

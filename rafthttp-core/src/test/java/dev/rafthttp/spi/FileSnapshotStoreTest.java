@@ -100,7 +100,7 @@ class FileSnapshotStoreTest {
         receive(0xa, 7, KEY, "of a");
 
         assertThatThrownBy(() -> receive(0xb, 7, KEY, "of b"))
-                .hasMessage("member a has sent the snapshot of term 6 and index 42 already");
+                .hasMessage("cannot replace the snapshot with term 6 and index 42: member a already sent it");
 
         assertThat(store.path(KEY)).hasContent("of a");
         assertThat(processed).hasSize(1);
@@ -146,7 +146,7 @@ class FileSnapshotStoreTest {
 
         assertThatThrownBy(() -> new FileSnapshotStore(file))
                 .isInstanceOf(UncheckedIOException.class)
-                .hasMessageContaining("cannot keep snapshots in " + file);
+                .hasMessageContaining("cannot create the snapshot directory " + file);
     }
 
     @Test

@@ -50,7 +50,7 @@ class MemberBindingTest {
         assertThat(named(template).rejectionReason(certificate, BETA, URLS_OF_BETA))
                 .get()
                 .asString()
-                .contains("is not that of member b2, which has the name ");
+                .contains("does not match member b2, whose expected name is ");
     }
 
     private X509Certificate certificate(String name) {
@@ -103,8 +103,8 @@ class MemberBindingTest {
                 .get()
                 .asString()
                 .startsWith("the certificate of \"CN=beta\" (serial number ")
-                .endsWith("SANs IP:192.0.2.9) is not that of member a1,"
-                        + " which has the name 10.0.0.1 or alpha.example.org or CN=alpha");
+                .endsWith("SANs IP:192.0.2.9) does not match member a1,"
+                        + " whose expected name is 10.0.0.1 or alpha.example.org or CN=alpha");
     }
 
     @Test
@@ -118,7 +118,7 @@ class MemberBindingTest {
         assertThat(binding.serverRejectionReason(certificate("spiffe://example.org/beta"), ALPHA, url))
                 .get()
                 .asString()
-                .endsWith("has neither the host 10.0.0.1 nor a URI of member a1");
+                .endsWith("contains neither the host 10.0.0.1 nor a URI of member a1");
         assertThat(binding.serverRejectionReason(certificate("10.0.0.1"), ALPHA, url))
                 .get()
                 .asString()
@@ -141,6 +141,6 @@ class MemberBindingTest {
         assertThatThrownBy(() -> MemberBinding.byName(template))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("\"" + template + "\"")
-                .hasMessageContaining("expected one with {name}, {id} or {host}");
+                .hasMessageContaining("it must contain {name}, {id} or {host}");
     }
 }

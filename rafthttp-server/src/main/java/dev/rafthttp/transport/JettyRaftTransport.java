@@ -63,56 +63,59 @@ import org.jspecify.annotations.Nullable;
  * transport.start();
  * }</pre>
  *
- * <p>With {@link Builder#listen} it runs its own Jetty server; {@link #mountOn} adds its servlets to the application's
- * server. Any thread.
+ * <p>The transport runs its own Jetty server if {@link Builder#listen} is called. Alternatively, {@link #mountOn} adds
+ * its servlets to the application's server. Thread-safe.
  */
 public sealed interface JettyRaftTransport extends RaftTransport permits ListeningTransport {
 
-    /** Returns a builder for the transport of one member of one cluster. Every setting has a default. */
+    /** Returns a builder for the given local member and cluster. All settings have defaults. */
     static Builder builder(MemberId member, ClusterId cluster) {
         return new InternalBuilder(member, cluster);
     }
 
-    /** The URLs of the transport's own server, with the bound ports. Empty unless that server is running. */
+    /** Returns the URLs of the transport's own server with the bound ports, or an empty list if it is not running. */
     List<URI> urls();
 
     /**
-     * Adds the transport's servlets, {@code /raft} and below, to the application's server. They respond with 503 until
-     * {@link #start}.
+     * Adds the transport's servlets to the application's server, at {@code /raft} and below. They respond with status
+     * 503 until {@link #start}.
      *
-     * <p>That server owns the connections, so it has to limit them, and a warning says so. Its connector does the TLS
-     * handshake, and must request client certificates if they are required. The transport still enforces its TLS
-     * settings, and responds with 412 if a connection does not meet them. With {@link Builder#sslContext} and client
-     * certificates, the connector must use that same context. Over HTTP/2, a stream that ends resets only its own
-     * HTTP/2 stream.
+     * <p>The application's server must limit connections itself, and this method logs a warning to that effect. Its
+     * connector performs the TLS handshake, and must request client certificates if they are required. The transport
+     * still enforces its TLS settings, and responds with status 412 to connections that violate them. With {@link
+     * Builder#sslContext} and client certificates, the connector must use the same context. Over HTTP/2, closing a
+     * stream resets only that stream.
      *
-     * @param context must be at the root, where peers expect {@code /raft}. The idle timeout of its server must exceed
-     *     {@link Builder#streamTimeout}
-     * @throws IllegalStateException if {@link Builder#accessLimits} changes more than the minimum body rate
+     * @param context a context at the root path. The server's idle timeout must exceed {@link Builder#streamTimeout}
+     * @throws IllegalStateException if {@link Builder#accessLimits} changes a limit other than the minimum body rate
      */
     void mountOn(ServletContextHandler context);
 
     /**
-     * The threads on which all peers depend, by name: the timer, the pool, the writers and each selector. For health
-     * checks: if one does not run a task within seconds, something blocks it, such as a callback.
+     * Returns executors for the threads that all peers share, by name: the timer, the pool, the writers and each
+     * selector. Intended for health checks: an executor that does not run a task within seconds is blocked, for example
+     * by a callback.
      */
     Map<String, Executor> threads();
 
-    /** The number of connections that {@link Builder#accessLimits} closed, by reason, such as {@code slow_headers}. */
+    /**
+     * Returns the number of connections closed by {@link Builder#accessLimits}, by reason, such as {@code
+     * slow_headers}.
+     */
     SortedMap<String, Long> rejectedConnections();
 
-    /** The number of responses with a status of 400 or above, by status. */
+    /** Returns the number of responses with a status of 400 or above, by status. */
     SortedMap<Integer, Long> rejectedRequests();
 
     /**
-     * The settings of a transport. Each method throws {@link IllegalArgumentException} for a value outside its range;
-     * {@link #build} checks the combination. Durations are from 100 ms to 365 days unless stated. Not thread-safe.
+     * Configures a transport. Each setter throws {@link IllegalArgumentException} for an invalid value, and {@link
+     * #build} validates the combination. Durations range from 100 ms to 365 days unless noted. Not thread-safe.
      */
     sealed class Builder permits InternalBuilder {
-        /** Leaves several milliseconds for the intervals that derive from a timeout. */
+        /** Keeps the intervals that are derived from a timeout at several milliseconds or more. */
         private static final Duration MIN_TIMEOUT = Duration.ofMillis(100);
 
-        /** As good as never, and far from overflowing in nanoseconds. */
+        /** Effectively infinite, but does not overflow in nanoseconds. */
         private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
         private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
@@ -173,10 +176,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Listens for peers on an address. Each call adds one. Default: none.
+         * Adds a listen address. By default, the transport does not listen.
          *
-         * @param host a host name or address of this machine
-         * @param port 0 to 65535; 0 picks a free port, see {@link JettyRaftTransport#urls}
+         * @param host a local host name or address
+         * @param port 0 to 65535. Use 0 for an ephemeral port, which {@link JettyRaftTransport#urls} returns
          */
         public Builder listen(String host, int port) {
             addresses.add(new InetSocketAddress(host, port));
@@ -184,44 +187,46 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Adds a peer, as {@link RaftTransport#addPeer(MemberId, List)} does later.
+         * Adds an initial peer; see {@link RaftTransport#addPeer(MemberId, List)}.
          *
-         * @param id not this member's
-         * @param urls one or more of the form {@code http://host:port} or {@code https://host:port}
+         * @param id the peer's ID, which must differ from the local member's
+         * @param urls one or more URLs of the form {@code http(s)://host:port}
          */
         public Builder peer(MemberId id, String... urls) {
-            check(!id.equals(member), "member " + id + " is this member itself, not a peer");
+            check(!id.equals(member), "cannot add peer " + id + ": it is the local member");
             peers.put(id, PeerUrls.check(Stream.of(urls).map(Builder::peerUrl).toList()));
             return this;
         }
 
         /**
-         * Sets the URLs that this member advertises. A member that does not know this one yet responds to them. Default:
-         * the addresses of {@link #listen}, except for wildcard addresses such as {@code 0.0.0.0}.
+         * Sets the URLs at which members that do not know the local member can reach it. Defaults to the {@link
+         * #listen} addresses, excluding wildcard addresses such as {@code 0.0.0.0}.
          */
         public Builder advertisedUrls(List<URI> urls) {
             peerUrls = urls.isEmpty() ? List.of() : PeerUrls.check(urls);
             return this;
         }
 
-        /** The dialect of peers that are added without one. Default {@link Dialect#PUSH}. */
+        /** Sets the dialect for peers that are added without one. Defaults to {@link Dialect#PUSH}. */
         public Builder peerDialect(Dialect dialect) {
             peerDialect = requireNonNull(dialect, "dialect");
             return this;
         }
 
-        /** The etcd version announced to peers: 3.0.0 or above. Among etcd members, use theirs. Default 3.6.0. */
+        /**
+         * Sets the etcd version to announce, at least 3.0.0. In an etcd cluster, use its version. Defaults to 3.6.0.
+         */
         public Builder serverVersion(ServerVersion version) {
             check(
                     !version.isBefore(ServerVersion.MIN_CLUSTER),
-                    "the server version is " + version + ": expected at least " + ServerVersion.MIN_CLUSTER);
+                    "the server version is " + version + ", but must be at least " + ServerVersion.MIN_CLUSTER);
             serverVersion = version;
             return this;
         }
 
         /**
-         * Decides which unknown senders become remotes. There are at most 16, and each expires within a minute after its
-         * last message or stream. Default: any sender except one that was passed to {@link RaftTransport#removePeer}.
+         * Sets the policy for accepting unknown senders as remotes. At most 16 are accepted, and each expires within a
+         * minute of its last message or stream. By default, all senders except removed peers are accepted.
          */
         public Builder remotePolicy(RemotePolicy policy) {
             remotePolicy = requireNonNull(policy, "policy");
@@ -229,8 +234,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Whether this member receives messages and snapshots of groups other than {@link Envelope#NO_GROUP}. If not,
-         * their senders drop them. Default false.
+         * Enables receiving messages and snapshots of groups other than {@link Envelope#NO_GROUP}. If disabled, their
+         * senders drop them. Disabled by default.
          */
         public Builder groups(boolean enabled) {
             groups = enabled;
@@ -238,9 +243,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Whether {@link RaftCallback#process} also gets messages whose type has an unknown number. Protobuf keeps that
-         * number among the unknown fields: {@code hasType()} is false, and {@code getType()} returns MsgHup, which it
-         * is not. Default false: they are dropped and counted.
+         * Enables passing messages of unknown types to {@link RaftCallback#process}. For such a message, {@code
+         * hasType()} is false, {@code getType()} misleadingly returns MsgHup, and the type is among the unknown fields.
+         * By default, these messages are dropped and counted.
          */
         public Builder unknownTypes(boolean enabled) {
             unknownTypes = enabled;
@@ -248,8 +253,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * How long a group's heartbeat, or its response, may wait to share a write with those of other groups: 0 to
-         * 1 s. Useful if the groups tick at different times. Default 0: only what is already queued is merged.
+         * Sets how long a group's heartbeat or heartbeat response may wait to share a write with other groups, from 0
+         * to 1 s. Useful if groups tick at different times. Defaults to 0, which merges only messages that are already
+         * queued.
          */
         public Builder heartbeatCoalescing(Duration maxDelay) {
             heartbeatCoalescing = inRange("heartbeat coalescing", maxDelay, Duration.ZERO, Duration.ofSeconds(1));
@@ -257,25 +263,27 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Takes the snapshots that peers send with data. Default: they are rejected.
+         * Sets the receiver for snapshots with separate data. By default, such snapshots are rejected.
          *
-         * @param receiver normally a {@link dev.rafthttp.spi.FileSnapshotStore}
+         * @param receiver usually a {@link dev.rafthttp.spi.FileSnapshotStore}
          */
         public Builder snapshotReceiver(SnapshotReceiver receiver) {
             snapshots = requireNonNull(receiver, "receiver");
             return this;
         }
 
-        /** The initial {@linkplain RaftTransport#setSnapshotRate rate limit}: 32 KiB/s or more. Default 0: no limit. */
+        /**
+         * Sets the initial {@linkplain RaftTransport#setSnapshotRate snapshot rate limit}. Defaults to 0, for no limit.
+         */
         public Builder snapshotRate(long bytesPerSecond) {
             snapshotRate = SnapshotScheduler.checkRate(bytesPerSecond);
             return this;
         }
 
         /**
-         * How long a snapshot may make no progress, across all its retries. Its total time is unlimited. A peer that
-         * reports that it is syncing, or waiting for its Raft, gets twenty times as long. A receiver keeps a silent
-         * upload open for this time, and its file for an hour. Default 30 s.
+         * Sets how long a snapshot transfer may make no progress, including retries. The total duration is unlimited.
+         * The timeout is 20 times longer while the peer reports that it is syncing or waiting for Raft. A receiver
+         * keeps an idle upload open for this time, and retains its file for an hour. Defaults to 30 s.
          */
         public Builder snapshotTimeout(Duration timeout) {
             snapshotTimeout = inRange("the snapshot timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -283,28 +291,29 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Listens with TLS, and presents the certificate to peers with {@code https} URLs. The files are reloaded when
-         * they change. Default: listens without TLS, and verifies {@code https} peers against the JVM's trust store.
+         * Enables TLS for listening, and presents the certificate when dialing {@code https} URLs. The files are
+         * reloaded when they change. By default, the transport listens without TLS and verifies {@code https} peers
+         * against the JVM's trust store.
          *
-         * @throws TlsFileException if a file cannot be used
+         * @throws IllegalArgumentException if a file is unreadable or invalid
          */
         public Builder tls(PeerTls files) {
-            check(files.hasCertificate(), "listening with TLS needs a certificate: add one, or use dialTls");
+            check(files.hasCertificate(), "cannot listen with TLS without a certificate; add one, or use dialTls");
             check(
                     files.clientCertAuth() || !restrictsCertificates(files),
-                    "a CRL or member names are set, but peers that dial need no certificate: use PeerTls.mutual");
+                    "a CRL or member binding requires client certificate authentication; use PeerTls.mutual");
             tlsFiles = readable(files);
             listensWithTls = true;
             return this;
         }
 
         /**
-         * Uses TLS with the application's own keys and trust, instead of {@link #tls}. The certificate of a dialed peer
-         * must match the host in its URL. Unlike with {@link #tls}, a client certificate is not compared with the
-         * member that the client claims to be, and open streams stay open when the context's keys or trust change.
+         * Enables TLS with the application's own context, as an alternative to {@link #tls}. A dialed peer's
+         * certificate must match the host in its URL. Unlike with {@link #tls}, client certificates are not bound to
+         * members, and open streams are not renewed when keys or trust change.
          *
-         * @param context initialized; used for listening and for dialing
-         * @param clientCertAuth whether peers that dial need a certificate that the context trusts
+         * @param context an initialized context, used for listening and dialing
+         * @param clientCertAuth whether to require a trusted client certificate
          */
         public Builder sslContext(SSLContext context, boolean clientCertAuth) {
             tlsContext = new TlsContext(requireNonNull(context, "context"), clientCertAuth);
@@ -313,21 +322,21 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Uses TLS only to dial peers with {@code https} URLs, instead of {@link #tls}. This member listens without
-         * TLS, as it does behind a proxy that terminates TLS.
+         * Enables TLS only for dialing {@code https} URLs, as an alternative to {@link #tls}. The transport listens
+         * without TLS, for example behind a TLS-terminating proxy.
          *
-         * @param files without {@link PeerTls#clientCertAuth}; {@link PeerTls#trustOnly} if this member needs no
-         *     certificate. They are reloaded when they change
-         * @throws TlsFileException if a file cannot be used
+         * @param files settings without {@link PeerTls#clientCertAuth}, such as {@link PeerTls#trustOnly}. The files
+         *     are reloaded when they change
+         * @throws IllegalArgumentException if a file is unreadable or invalid
          */
         public Builder dialTls(PeerTls files) {
-            check(!files.clientCertAuth(), "client certificates are required, but a plain listener cannot check one");
+            check(!files.clientCertAuth(), "cannot require client certificates with dialTls; use tls");
             tlsFiles = readable(files);
             onlyDialsWithTls = true;
             return this;
         }
 
-        /** The same with the application's own keys and trust, instead of {@link #sslContext}. */
+        /** Enables TLS only for dialing like {@link #dialTls(PeerTls)}, with the application's own context. */
         public Builder dialTls(SSLContext context) {
             tlsContext = new TlsContext(requireNonNull(context, "context"), false);
             onlyDialsWithTls = true;
@@ -335,11 +344,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Reaches all peers through {@code CONNECT} tunnels of a forward proxy, which also resolves their names.
-         * Default: none; {@code HTTP_PROXY} and the JVM's proxy properties are ignored.
+         * Connects to all peers through {@code CONNECT} tunnels of a forward proxy, which also resolves their names. By
+         * default, no proxy is used; {@code HTTP_PROXY} and the JVM's proxy properties are ignored.
          *
-         * @param url {@code http://host:port}, or {@code http://user:password@host:port} for Basic authentication,
-         *     percent-encoded. The credentials never appear in errors or logs
+         * @param url {@code http://host:port}, or {@code http://user:password@host:port} with percent-encoded
+         *     credentials for Basic authentication. Credentials never appear in errors or logs
          */
         public Builder forwardProxy(URI url) {
             ProxyUrl.of(url);
@@ -348,20 +357,20 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * When streams to and from {@link Dialect#PUSH} peers carry a CRC32C over each write. A mismatch closes the
-         * stream before a damaged byte reaches Raft. Default {@link Checksums#AUTO}: where there is no TLS.
-         * {@link Checksums#ON} requires them on every path, and cannot be combined with {@link Dialect#ETCD}.
+         * Sets when streams with {@link Dialect#PUSH} peers carry a CRC32C for each write. A mismatch closes the stream
+         * before corrupt data reaches Raft. {@link Checksums#ON} cannot be combined with {@link Dialect#ETCD}. Defaults
+         * to {@link Checksums#AUTO}.
          */
-        public Builder checksums(Checksums when) {
-            checksums = requireNonNull(when, "when");
+        public Builder checksums(Checksums mode) {
+            checksums = requireNonNull(mode, "when");
             return this;
         }
 
         /**
-         * Compresses streams and snapshots to and from {@link Dialect#PUSH} peers that use the same algorithm.
-         * Compressed sizes can leak information, even with TLS. Default: none.
+         * Enables compression of streams and snapshots with {@link Dialect#PUSH} peers that use the same algorithm.
+         * Compressed sizes can leak information, even with TLS. Disabled by default.
          *
-         * @param algorithm such as {@code new ZstdCompression()} of {@code rafthttp-zstd}
+         * @param algorithm for example {@code new ZstdCompression()} from {@code rafthttp-zstd}
          */
         public Builder compression(Compression algorithm) {
             compression = requireNonNull(algorithm, "algorithm");
@@ -369,9 +378,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Silence after which a peer is reported as unreachable, while its streams stay open. Three round trips are
-         * added; in etcd's dialect it is at least 1.9 s. Raise it for slow links or long pauses: the dial timeout (1 s)
-         * and the default {@link #streamTimeout} grow in proportion. Default 1.5 s.
+         * Sets how long a peer may be silent before it is reported as unreachable. Its streams stay open. The transport
+         * adds three round-trip times, and waits at least 1.9 s for {@link Dialect#ETCD}. Raise the timeout for slow
+         * links or long pauses; the dial timeout (1 s) and the default {@link #streamTimeout} scale with it. Defaults
+         * to 1.5 s.
          */
         public Builder unreachableTimeout(Duration timeout) {
             unreachableTimeout = inRange("the unreachable timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -379,9 +389,10 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Silence after which a push stream is closed, which puts its last messages in doubt. Time for three
-         * retransmissions is added. Link heartbeats and acknowledgements are sent every third of this timeout or of
-         * {@link #unreachableTimeout}, and at least every 500 ms, so lower either on all members or none. Default 5 s.
+         * Sets how long a push stream may be silent before it is closed, which leaves its unacknowledged messages in
+         * doubt. The transport adds time for three retransmissions. Link heartbeats and acknowledgements are sent at a
+         * third of this timeout or of {@link #unreachableTimeout}, and at least every 500 ms, so lower these timeouts
+         * on all members together. Defaults to 5 s.
          */
         public Builder streamTimeout(Duration timeout) {
             streamTimeout = inRange("the stream timeout", timeout, MIN_TIMEOUT, MAX_TIMEOUT);
@@ -389,21 +400,22 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * The age before which a push stream through an HTTP proxy is renewed without loss, because proxies limit the
-         * duration of requests. Default 25 s: cloud load balancers allow 30 s, Traefik 60 s.
+         * Sets the maximum age of a push stream through an HTTP proxy. Streams are renewed without loss before this
+         * age, because proxies limit request durations: to 30 s in cloud load balancers, and 60 s in Traefik. Defaults
+         * to 25 s.
          */
         public Builder proxiedStreamAge(Duration age) {
-            proxiedStreamAge = inRange("the age of a proxied stream", age, MIN_TIMEOUT, MAX_TIMEOUT);
+            proxiedStreamAge = inRange("the proxied stream age", age, MIN_TIMEOUT, MAX_TIMEOUT);
             return this;
         }
 
-        /** How much latency above a peer's usual one makes it slow: 1 ms or more. Default 40 ms. */
+        /** Sets the latency above the baseline at which a peer is slow, at least 1 ms. Defaults to 40 ms. */
         public Builder slowDelay(Duration delay) {
             slowDelay = inRange("the slow delay", delay, Duration.ofMillis(1), MAX_TIMEOUT);
             return this;
         }
 
-        /** How long {@link RaftTransport#close} may take: 1 ms or more. Default 5 s. */
+        /** Sets the time limit for {@link RaftTransport#close}, at least 1 ms. Defaults to 5 s. */
         public Builder closeTimeout(Duration timeout) {
             closeTimeout = inRange("the close timeout", timeout, Duration.ofMillis(1), MAX_TIMEOUT);
             return this;
@@ -447,8 +459,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Limits connections and requests on the transport's own server. Without {@link #listen}, only the minimum body
-         * rate may differ from the default, {@link AccessLimits#DEFAULT}.
+         * Sets the connection and request limits of the transport's own server. Without {@link #listen}, only the
+         * minimum body rate may differ from the default, {@link AccessLimits#DEFAULT}.
          */
         public Builder accessLimits(AccessLimits limits) {
             access = requireNonNull(limits, "limits");
@@ -456,11 +468,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Runs all tasks on the application's executor, which the transport never shuts down. Default: a pool of up to
-         * 200 daemon threads.
+         * Sets the executor for all tasks. The transport never shuts it down. Defaults to a pool of up to 200 daemon
+         * threads.
          *
-         * @param executor must start a task while others run or block, as a cached pool or virtual threads do. The
-         *     client and the server each keep a thread for their selector, and snapshots hold some
+         * @param executor must start new tasks while others block, like a cached pool or virtual threads. The client's
+         *     and the server's selectors each occupy a thread, as do snapshot transfers
          */
         public Builder executor(Executor executor) {
             this.executor = requireNonNull(executor, "executor");
@@ -468,10 +480,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Runs all timers on the application's scheduler, which the transport never shuts down. Default: one daemon
-         * thread.
+         * Sets the scheduler for all timers. The transport never shuts it down. Defaults to one daemon thread.
          *
-         * @param scheduler must have a thread that no other task blocks: timers write the link heartbeats
+         * @param scheduler must have a thread that no other task blocks, because timers write the link heartbeats
          */
         public Builder scheduler(ScheduledExecutorService scheduler) {
             this.scheduler = requireNonNull(scheduler, "scheduler");
@@ -485,30 +496,26 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * Creates the transport. Nothing runs before {@link RaftTransport#start}.
+         * Creates a transport, which is idle until {@link RaftTransport#start}.
          *
-         * @param callback the Raft node
-         * @throws IllegalArgumentException if settings contradict each other
-         * @throws IllegalStateException if the version of Jetty is not supported
+         * @param callback receives messages and reports for the Raft node
+         * @throws IllegalArgumentException if settings conflict
+         * @throws IllegalStateException if the Jetty version is unsupported
          */
         public JettyRaftTransport build(RaftCallback callback) {
             requireNonNull(callback, "callback");
-            check(
-                    !(listensWithTls && onlyDialsWithTls),
-                    "dialTls is set together with tls or sslContext: expected only one of them");
-            check(
-                    tlsFiles == null || tlsContext == null,
-                    "both TLS files and an SSLContext are set: expected only one of them");
+            check(!(listensWithTls && onlyDialsWithTls), "dialTls cannot be combined with tls or sslContext");
+            check(tlsFiles == null || tlsContext == null, "TLS files cannot be combined with an SSLContext");
             check(
                     checksums != Checksums.ON || peerDialect != Dialect.ETCD,
-                    "checksums are on, but the peers have etcd's dialect, which has none");
+                    "cannot require checksums: etcd's dialect has none");
             // A relay enforces the limits in a server of its own.
             check(
                     !addresses.isEmpty()
                             || !ListeningTransport.needsOwnServer(access)
                             || !coupler.equals(StreamCoupler.NONE),
-                    "connection limits are set, but only the transport's own server enforces them: call listen, or"
-                            + " limit the connectors of the application's server instead");
+                    "cannot enforce connection limits without a listen address; call listen, or limit the"
+                            + " connectors of the application's server");
             HeapLimits limits = limits();
             ReceiveBudget budget = receiveBudget != null ? receiveBudget : new ReceiveBudget(limits.receiveBytes());
             TransportRuntime runtime =
@@ -582,9 +589,9 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     Optional.ofNullable(scheduler));
         }
 
-        /** The error of {@link URI#create} would show a password. */
+        /** Rejects user information first, because the exception from {@link URI#create} would reveal a password. */
         private static URI peerUrl(String text) {
-            check(!text.contains("@"), "peer URL \"" + PeerUrls.redact(text) + "\" must not have a user");
+            check(!text.contains("@"), "peer URL \"" + PeerUrls.redact(text) + "\" must not contain user information");
             return URI.create(text);
         }
 
@@ -614,11 +621,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private static Duration inRange(String what, Duration value, Duration min, Duration max) {
             check(
                     value.compareTo(min) >= 0 && value.compareTo(max) <= 0,
-                    what + " is " + text(value) + ": expected " + text(min) + " to " + text(max));
+                    what + " is " + text(value) + ", but must be between " + text(min) + " and " + text(max));
             return value;
         }
 
-        /** Turns {@code PT1M0.5S} into {@code 1m0.5s}, as Go prints a duration. */
+        /** Formats a duration as Go does, for example {@code 1m0.5s}. */
         private static String text(Duration duration) {
             return duration.toString().substring(2).toLowerCase(Locale.ROOT);
         }

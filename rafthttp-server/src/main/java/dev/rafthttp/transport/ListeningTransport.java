@@ -22,7 +22,7 @@ import org.eclipse.jetty.ee11.servlet.ServletContextHandler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A {@link PeerManager}, which sends, that also listens. Both halves share one {@link TransportRuntime}. */
+/** Combines a {@link PeerManager} with a server. Both share one {@link TransportRuntime}. */
 final class ListeningTransport extends PeerManager implements JettyRaftTransport, TransportInternals {
     private static final Logger LOG = LoggerFactory.getLogger(JettyRaftTransport.class);
 
@@ -43,7 +43,7 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
         server = new RaftHttpServer(runtime, loop, servlets, addresses);
     }
 
-    /** Whether limits differ from the defaults in more than the body rate, which the servlets enforce themselves. */
+    /** Returns whether a limit other than the body rate, which the servlets enforce, differs from its default. */
     static boolean needsOwnServer(AccessLimits access) {
         return !access.equals(AccessLimits.DEFAULT.withBodyBytesPerSecond(access.bodyBytesPerSecond()));
     }
@@ -52,10 +52,10 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     public void mountOn(ServletContextHandler context) {
         if (needsOwnServer(runtime.environment().config().access())) {
             throw new IllegalStateException(
-                    "connection limits are set, but cannot be enforced in another server: limit its connectors instead");
+                    "cannot enforce connection limits in the application's server; limit its connectors instead");
         }
         LOG.warn(
-                "member {} is mounted in another server, which has to limit connections, header timeouts and request rates itself: the transport's own limits apply only where it listens",
+                "mounted member {} on the application's server, which must limit connections, header timeouts and request rates itself",
                 runtime.environment().config().memberId());
         servlets.addTo(context);
     }
@@ -98,11 +98,8 @@ final class ListeningTransport extends PeerManager implements JettyRaftTransport
     }
 
     /**
-     * Binds every address before it dials a peer. A second process of the same member fails to bind, and must not have
-     * replaced the streams of the first process by then.
-     *
-     * @throws java.io.UncheckedIOException if an address cannot be bound; no peer has been dialled then
-     * @throws IllegalStateException if the transport was started or closed before
+     * Binds all addresses before dialing. A duplicate process for the same member fails to bind, and must not replace
+     * the streams of the first process before it does.
      */
     @Override
     public void start() {

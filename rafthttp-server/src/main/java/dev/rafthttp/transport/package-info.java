@@ -1,4 +1,4 @@
-/** The whole transport for a Raft node in Java: the only place where the client half and the server half meet. */
+/** The Jetty-based transport, which combines the client and the server. */
 @NullMarked
 package dev.rafthttp.transport;
 

@@ -143,7 +143,7 @@ class MemberIdentityIT {
         assertThat(refusals.warnings())
                 .anySatisfy(line -> assertThat(line)
                         .contains("the certificate of \"CN=three\" (serial number ")
-                        .contains("SANs IP:127.0.0.1) is not that of member 2, which has the name localhost"));
+                        .contains("SANs IP:127.0.0.1) does not match member 2, whose expected name is localhost"));
         // The streams of the member itself have not noticed, and its own posts are taken.
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
@@ -198,8 +198,9 @@ class MemberIdentityIT {
                 .untilAsserted(() -> assertThat(dials.warnings())
                         .anySatisfy(line -> assertThat(line)
                                 .contains("stream to peer 4: peer 4 cannot be reached at " + three.url())
-                                .contains("SANs URI:spiffe://example.org/member/3) has neither the host 127.0.0.1 nor a"
-                                        + " URI of member 4")));
+                                .contains(
+                                        "SANs URI:spiffe://example.org/member/3) contains neither the host 127.0.0.1 nor a"
+                                                + " URI of member 4")));
         assertThat(Stream.of(Lane.MSGAPP, Lane.MESSAGE).noneMatch(lane -> one.isAttached(new MemberId(4), lane)))
                 .isTrue();
     }

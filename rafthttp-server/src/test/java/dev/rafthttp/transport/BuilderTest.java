@@ -96,10 +96,10 @@ class BuilderTest {
         return Stream.of(
                 error(
                         b -> b.serverVersion(new ServerVersion(2, 4, 0)),
-                        "the server version is 2.4.0: expected at least 3.0.0"),
+                        "the server version is 2.4.0, but must be at least 3.0.0"),
                 error(
                         b -> b.peer(new MemberId(9), "http://user:se cret@a:1"),
-                        "peer URL \"http://xxxxx@a:1\" must not have a user"),
+                        "peer URL \"http://xxxxx@a:1\" must not contain user information"),
                 error(
                         b -> b.forwardProxy(URI.create("user:secret@proxy:3128")),
                         "forward proxy \"user:xxxxx@proxy:3128\" is not of the form"
@@ -112,13 +112,17 @@ class BuilderTest {
                         "the post limit is 2048 bytes, but the receive budget allows only 1024"),
                 error(
                         b -> b.unreachableTimeout(Duration.ofDays(366)),
-                        "the unreachable timeout is 8784h: expected 0.1s to 8760h"),
+                        "the unreachable timeout is 8784h, but must be between 0.1s and 8760h"),
                 error(b -> b.streamTimeout(ofSeconds(Long.MAX_VALUE)), "the stream timeout is 2562047788015215h30m7s"),
-                error(b -> b.proxiedStreamAge(Duration.ZERO), "the age of a proxied stream is 0s: expected 0.1s to"),
-                error(b -> b.closeTimeout(ofSeconds(-1)), "the close timeout is -1s: expected 0.001s to"),
-                error(b -> b.heartbeatCoalescing(ofSeconds(2)), "heartbeat coalescing is 2s: expected 0s to 1s"),
+                error(
+                        b -> b.proxiedStreamAge(Duration.ZERO),
+                        "the proxied stream age is 0s, but must be between 0.1s and"),
+                error(b -> b.closeTimeout(ofSeconds(-1)), "the close timeout is -1s, but must be between 0.001s and"),
+                error(
+                        b -> b.heartbeatCoalescing(ofSeconds(2)),
+                        "heartbeat coalescing is 2s, but must be between 0s and 1s"),
                 error(b -> b.snapshotRate(1), "snapshot rate is 1 bytes per second: expected at least 32768"),
-                error(b -> b.peer(MEMBER, "http://a:1"), "member 1 is this member itself"),
+                error(b -> b.peer(MEMBER, "http://a:1"), "cannot add peer 1: it is the local member"),
                 error(
                         b -> b.advertisedUrls(List.of(URI.create("ftp://a:1"))),
                         "peer URL \"ftp://a:1\" is not of the form"));

@@ -213,9 +213,9 @@ class DiallingIT {
         PeerTls mutual = ca.mutual(folder, "a", "127.0.0.1");
         PeerTls trusting = PeerTls.trustOnly(caFile());
 
-        assertRefused(builder -> builder.dialTls(mutual), "a plain listener cannot check one");
-        assertRefused(builder -> builder.tls(trusting), "listening with TLS needs a certificate");
-        assertRefused(builder -> builder.tls(mutual).dialTls(trusting), "dialTls is set together with tls");
+        assertRefused(builder -> builder.dialTls(mutual), "cannot require client certificates with dialTls");
+        assertRefused(builder -> builder.tls(trusting), "cannot listen with TLS without a certificate");
+        assertRefused(builder -> builder.tls(mutual).dialTls(trusting), "dialTls cannot be combined with tls");
         assertRefused(
                 builder -> builder.forwardProxy(URI.create("https://proxy:3128")),
                 "forward proxy \"https://proxy:3128\" is not of the form http://[user:password@]host:port");

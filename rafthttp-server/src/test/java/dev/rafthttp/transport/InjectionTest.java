@@ -132,7 +132,7 @@ class InjectionTest {
 
         assertThatThrownBy(() -> builder.build(sender))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("both TLS files and an SSLContext are set");
+                .hasMessageContaining("TLS files cannot be combined with an SSLContext");
     }
 
     private void connect(

@@ -155,8 +155,7 @@ class AllowedPeersTest {
     void shouldRefuseListsWhenBothHaveEntriesOrOneIsEmpty() {
         assertThatThrownBy(() -> new AllowedPeers(List.of("a"), List.of("b.example.org")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining(
-                        "mutually exclusive, but there are the CNs [a] and the host names [b.example.org]");
+                .hasMessageContaining("allowed CNs [a] and allowed host names [b.example.org] are mutually exclusive");
         assertThatThrownBy(() -> AllowedPeers.ofCommonNames("a", ""))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("[a, ]");

@@ -210,7 +210,7 @@ class PeerTlsTest {
                         TlsVersion.TLS_1_2,
                         PeerTls.DEFAULT_RENEWAL))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("there is no trusted CA file");
+                .hasMessageContaining("requires a trusted CA file");
     }
 
     @Test
@@ -219,6 +219,6 @@ class PeerTlsTest {
 
         assertThatThrownBy(() -> PeerTls.of(any, any).withAllowedPeers(AllowedPeers.ofCommonNames("a", "b")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("only some certificates are allowed, by CN [a, b] or host name []");
+                .hasMessageContaining("allowed CNs [a, b] and host names [] require client certificate authentication");
     }
 }

@@ -157,7 +157,7 @@ class SidecarArgumentsTest {
         --member-id=b --cluster-id=1 --peer=0B=http://a:1 --peer=b=http://a:2 | --peer "b": duplicate of ID 0B
         $LAB --peer-dialect=pull                | --peer-dialect "pull": expected one of
         $LAB --server-version=3.6               | --server-version "3.6": expected MAJOR.MINOR.PATCH
-        $LAB --server-version=2.3.0             | --server-version: the server version is 2.3.0: expected at least 3.0.0
+        $LAB --server-version=2.3.0             | --server-version: the server version is 2.3.0, but must be at least 3.0.0
         $LAB --listen-peer-urls=http://127.0.0.1:2381 | address is already used by --listen-node
         $LAB --listen-node=http://192.0.2.1:2381 | a non-loopback address requires --node-token-file
         $LAB --listen-node=unix:$DIR/absent/n   | the socket directory must exist
@@ -169,8 +169,8 @@ class SidecarArgumentsTest {
         $LAB --callback-url=http://localhost:2381/x | points back to this process, which listens on http://127.0.0.1:2381 (--listen-node)
         $LAB --callback-url=http://127.0.0.2:1/x --listen-peer-urls=http://0.0.0.0:1 | (--listen-peer-urls)
         $LAB --peer-unreachable-timeout=soon    | --peer-unreachable-timeout "soon": expected a duration such as
-        $LAB --peer-unreachable-timeout=1ms     | --peer-unreachable-timeout: the unreachable timeout is 0.001s: expected 0.1s to
-        $LAB --shutdown-grace=0                 | --shutdown-grace: the close timeout is 0s: expected 0.001s to
+        $LAB --peer-unreachable-timeout=1ms     | --peer-unreachable-timeout: the unreachable timeout is 0.001s, but must be between 0.1s and
+        $LAB --shutdown-grace=0                 | --shutdown-grace: the close timeout is 0s, but must be between 0.001s and
         $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected an integer with an optional unit
         $LAB --max-message-bytes=1TiB           | --max-message-bytes: the message limit is 1099511627776 bytes: expected 1024 to
         $LAB --max-post-bytes=999999999999GiB   | --max-post-bytes "999999999999GiB": size exceeds the maximum

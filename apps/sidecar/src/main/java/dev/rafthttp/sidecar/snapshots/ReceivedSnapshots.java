@@ -159,7 +159,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
                 .filter(i -> all.get(i).key().group() == all.get(i + 1).key().group())
                 .mapToObj(all::get)
                 .filter(file -> isOlder(file, MIN_AGE))
-                .sorted(Comparator.comparing(Stored::stored))
+                .sorted(Comparator.comparing(Stored::lastModified))
                 .toList();
     }
 
@@ -177,7 +177,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
     }
 
     private boolean isOlder(Stored file, Duration age) {
-        return file.stored().plus(age).isBefore(Instant.now()) && !arriving.contains(file.key());
+        return file.lastModified().plus(age).isBefore(Instant.now()) && !arriving.contains(file.key());
     }
 
     private void discard(Stored file, String why) throws IOException {
@@ -186,7 +186,7 @@ public final class ReceivedSnapshots implements SnapshotReceiver {
             LOG.warn(
                     "deleted the snapshot data {}, which the node has left since {}: {}",
                     SnapshotIds.of(file.key()),
-                    file.stored(),
+                    file.lastModified(),
                     why);
         }
     }

@@ -38,7 +38,7 @@ public final class SnapshotsApi extends Handler.Abstract {
                     Long.toUnsignedString(key.term()),
                     Long.toUnsignedString(key.index()),
                     data.bytes(),
-                    data.stored());
+                    data.lastModified());
         }
     }
 

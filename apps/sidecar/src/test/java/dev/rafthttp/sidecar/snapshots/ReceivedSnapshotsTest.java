@@ -77,7 +77,7 @@ class ReceivedSnapshotsTest {
 
         assertThatThrownBy(() -> receive(snapshotStore, other, 7))
                 .isInstanceOf(IOException.class)
-                .hasMessage("member a has sent the snapshot of term 7 and index 1200 already");
+                .hasMessage("cannot replace the snapshot with term 7 and index 1200: member a already sent it");
 
         assertThat(snapshotStore.path(key(INDEX))).hasSize(100);
         assertGoneWithOneDelete(snapshotStore);

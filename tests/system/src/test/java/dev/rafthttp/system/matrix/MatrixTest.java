@@ -103,7 +103,7 @@ class MatrixTest {
 
         assertThatThrownBy(() -> Scenario.run(row, directory))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("checksums are on, but the peers have etcd's dialect, which has none");
+                .hasMessage("cannot require checksums: etcd's dialect has none");
     }
 
     /** With an SSLContext, the builder has no way to ask for this. */

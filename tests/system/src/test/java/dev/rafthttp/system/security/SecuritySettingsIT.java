@@ -244,17 +244,18 @@ class SecuritySettingsIT {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
 
         assertThatThrownBy(() -> builder.tls(serverOnly.withCrl(strict.crlFile().orElseThrow())))
-                .hasMessageContaining("peers that dial need no certificate");
+                .hasMessageContaining("requires client certificate authentication");
         assertThatThrownBy(() -> builder.tls(serverOnly.withBinding(MemberBinding.byName("CN={id}"))))
-                .hasMessageContaining("peers that dial need no certificate");
-        assertThatThrownBy(() -> builder.dialTls(own)).hasMessageContaining("a plain listener cannot check one");
+                .hasMessageContaining("requires client certificate authentication");
+        assertThatThrownBy(() -> builder.dialTls(own))
+                .hasMessageContaining("cannot require client certificates with dialTls");
         assertThatThrownBy(() -> member().maxPostBytes(2 * MAX_MESSAGE_BYTES).build(raft))
                 .hasMessageContaining("above the message limit");
         builder.accessLimits(AccessLimits.DEFAULT.withConnections(16));
-        assertThatThrownBy(() -> builder.build(raft)).hasMessageContaining("only the transport's own server");
+        assertThatThrownBy(() -> builder.build(raft)).hasMessageContaining("without a listen address");
         try (JettyRaftTransport limited = builder.listen("127.0.0.1", 0).build(raft)) {
             assertThatThrownBy(() -> limited.mountOn(new ServletContextHandler("/")))
-                    .hasMessageContaining("cannot be enforced in another server");
+                    .hasMessageContaining("cannot enforce connection limits in the application's server");
         }
     }
 
