@@ -1,3 +1,12 @@
+/** The transport's API, Raft's messages, and everything that needs no HTTP library. */
+module dev.rafthttp.core {
+    requires transitive com.google.protobuf;
+    requires transitive org.jspecify;
+    requires java.naming;
+    requires org.jctools.core;
+    requires org.slf4j;
+    requires static jdk.management;
+
     exports dev.rafthttp;
     exports dev.rafthttp.raftpb;
     exports dev.rafthttp.spi;
