@@ -680,6 +680,8 @@
           <!-- Allow missing comments, but fail on broken references. -->
           <doclint>all,-missing</doclint>
           <failOnWarnings>true</failOnWarnings>
+          <!-- Only the public API; see docs/reference/versioning.md. -->
+          <excludePackageNames>*.internal:*.internal.*:dev.rafthttp.microraft.proto</excludePackageNames>
           <!-- Keep the output reproducible and avoid network access. -->
           <notimestamp>true</notimestamp>
           <bottom/>
