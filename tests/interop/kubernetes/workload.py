@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A Kubernetes workload with kubelets that only report, for KubernetesIT: workload.py DIR SEED PODS
+"""Generates a Kubernetes workload with simulated kubelets for KubernetesIT. Usage: workload.py DIR SEED PODS
 
-100 nodes; Deployments and Services that grow to PODS pods, then scale and roll; ConfigMaps, Secrets and custom objects. All names and
-secrets are made up. It reads DIR/token, and writes DIR/requests.csv (each request) and DIR/acked (each acknowledged write of the probe).
-It creates DIR/grown when all Deployments exist. When DIR/end appears, it writes DIR/summary.json and ends.
+Creates 100 nodes, ConfigMaps, Secrets, custom objects, and Deployments that grow to PODS pods and then scale and roll.
+All names and secrets are fictitious. Reads DIR/token, and logs requests to DIR/requests.csv and acknowledged probe writes
+to DIR/acked. Creates DIR/grown once all Deployments exist. Writes DIR/summary.json and exits when DIR/end appears.
 """
 import base64, collections, datetime, http.client, json, os, queue, random, ssl, sys, threading, time, uuid
 
@@ -33,7 +33,7 @@ def thread(f, *a): threading.Thread(target=f, args=a, daemon=True).start()
 
 
 def call(method, path, body=None, kind="application/json", agent="kubectl-create", tries=4):
-    """One request. Each try is logged; failures of the server are tried again, as real clients do."""
+    """Sends a request and logs each attempt. Retries server errors, as real clients do."""
     for _ in range(tries):
         began = time.time()
         try:
@@ -54,7 +54,7 @@ def call(method, path, body=None, kind="application/json", agent="kubectl-create
 
 
 def watch(name, path, handle):
-    """Follows a collection, and counts each break, error and step back of the resource version."""
+    """Watches a collection, counting disconnects, errors and resource version regressions."""
     rv = 0
     while not ENDED.is_set():
         try:
@@ -131,7 +131,7 @@ def report(name):
     call("PATCH", f"/api/v1/nodes/{name}/status", {"status": {"conditions": conditions()}}, STRATEGIC, "kubelet")
 
 
-# A timer with two lanes, so that leases do not wait behind pods
+# Scheduler with two work queues, so that pod updates cannot delay lease renewals.
 TIMERS, LEASES, WORK, SERIAL = queue.PriorityQueue(), queue.Queue(), queue.Queue(), iter(range(10 ** 9))
 def later(delay, f, *a, lane=WORK): TIMERS.put((time.time() + delay, next(SERIAL), lane, f, a))
 
@@ -248,7 +248,7 @@ def template(app):
 
 
 def applied(kind, api, ns, name, **rest):
-    """An object as `kubectl apply` sends it, with a copy of itself in an annotation."""
+    """Creates an object like `kubectl apply`, including the last-applied-configuration annotation."""
     o = {"apiVersion": api, "kind": kind, "metadata": {"name": name, "namespace": ns}, **rest}
     o["metadata"]["annotations"] = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(o, separators=(",", ":"))}
     call("POST", f"/{'api' if api == 'v1' else 'apis'}/{api}/namespaces/{ns}/{kind.lower()}s", o, agent="kubectl-client-side-apply")
@@ -308,7 +308,7 @@ def repeat(period, f):
 
 
 def probe(numbers=iter(range(10 ** 9))):
-    """One write per second and no second try: what is acknowledged must be there at the end."""
+    """Writes a ConfigMap without retrying. Every acknowledged write must still exist at the end of the run."""
     name = f"probe-{next(numbers)}"
     if call("POST", "/api/v1/namespaces/default/configmaps", {"metadata": {"name": name}}, agent="probe", tries=1):
         open(f"{DIR}/acked", "a").write(name + "\n")
@@ -326,7 +326,7 @@ call("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metada
 for i in range(100):
     add_node(i)
 thread(watch, "pods", "/api/v1/pods", pod_changed)
-thread(watch, "events", "/api/v1/events", lambda *_: None)  # has no cache in the API server: this is a watch on etcd
+thread(watch, "events", "/api/v1/events", lambda *_: None)  # Events bypass the watch cache, so this watches etcd directly.
 thread(repeat, 1, probe)
 thread(repeat, 1, touch_pipeline)
 thread(repeat, 3, touch_settings)
@@ -344,7 +344,7 @@ thread(repeat, 3, churn)
 while not os.path.exists(f"{DIR}/end"):
     time.sleep(.5)
 ENDED.set()
-# In this order, a probe that is still under way cannot count as lost.
+# Read the acknowledged probes first, so that an in-flight probe is not counted as lost.
 acked = open(f"{DIR}/acked").read().split()
 there = {o["metadata"]["name"] for o in call("GET", "/api/v1/namespaces/default/configmaps")["items"]}
 with open(f"{DIR}/summary.json", "w") as summary:

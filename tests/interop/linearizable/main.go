@@ -1,9 +1,9 @@
-// Checks whether what clients saw of a key-value store is linearizable, with Porcupine.
+// Command linearizable uses Porcupine to check whether a key-value history is linearizable.
 //
-//	go run . HISTORY             the exit status is 0 if it is, 1 if not, 3 if that is not known after a minute
-//	go run . -stale HISTORY      puts a stale read into the history first, which must be found
+//	go run . HISTORY          exit status 0: linearizable, 1: not linearizable, 3: timed out after one minute
+//	go run . -stale HISTORY   injects a stale read first, to verify that the checker detects it
 //
-// A history is a file of JSON objects, one per line and operation; see operation. Each value is written at most once per key.
+// A history file contains one JSON-encoded operation per line. Each value is written at most once per key.
 package main
 
 import (
@@ -22,21 +22,21 @@ import (
 
 const limit = time.Minute
 
-// operation is a put or get of one key, as its client saw it.
+// operation is a put or get of a single key, as observed by its client.
 type operation struct {
 	Client int    `json:"client"`
 	Key    string `json:"key"`
 	Put    bool   `json:"put"`
-	// What was written or read; empty if there was none.
+	// Value is the value written or read, or empty if the key was absent.
 	Value string `json:"value"`
-	// In nanoseconds, by one clock.
+	// Begin and End are in nanoseconds, measured on the same clock.
 	Begin int64 `json:"begin"`
 	End   int64 `json:"end"`
-	// Whether the client got no response. A put may then take place at any time, or never.
+	// Unknown is true if the client received no response. Such a put may take effect at any later time, or never.
 	Unknown bool `json:"unknown"`
 }
 
-// register is the model of one key.
+// register models each key as an independent register.
 var register = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		keys := map[string][]porcupine.Operation{}
@@ -73,8 +73,8 @@ func read(in io.Reader) ([]operation, error) {
 	}
 }
 
-// check leaves out what cannot change the verdict: gets without a response, and puts without a response whose value nobody has read.
-// Each of the latter would double the work.
+// check checks the history for linearizability. It omits operations that cannot affect the result: unacknowledged gets,
+// and unacknowledged puts whose value was never read. Each such put would double the search space.
 func check(history []operation) porcupine.CheckResult {
 	seen := map[[2]string]bool{}
 	for _, o := range history {
@@ -96,8 +96,7 @@ func check(history []operation) porcupine.CheckResult {
 	return porcupine.CheckOperationsTimeout(register, known, limit)
 }
 
-// withStaleRead changes the last get that can be made stale: it then reads a value that another put had replaced before the get
-// began.
+// withStaleRead returns a copy of the history in which the last eligible get reads an already overwritten value.
 func withStaleRead(history []operation) ([]operation, error) {
 	puts := map[string][]operation{}
 	for _, o := range history {

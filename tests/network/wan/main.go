@@ -1,8 +1,9 @@
-// Command wan is a link that delays, loses and queues IP packets, between two addresses of this machine. It needs root, and
-// no netem, which many kernels lack. The link disappears with the process.
+// Command wan emulates a link that delays, drops and queues IP packets between two local addresses. It requires root
+// but not netem, which many kernels lack. The link is removed when the process exits.
 //
-// The ends are NET.1 and NET.2. They reach each other as NET.130 and NET.129, which are routed into a TUN device. A packet comes
-// back from there with the bit 128 flipped in both addresses. One address gains what the other loses, so all checksums stay valid.
+// The endpoints are NET.1 and NET.2. They reach each other as NET.130 and NET.129, which are routed to a TUN device.
+// Each packet is written back with bit 128 flipped in both addresses. The two changes cancel out, so all checksums
+// remain valid.
 package main
 
 import (
@@ -18,7 +19,7 @@ import (
 	"unsafe"
 )
 
-// The offsets of the last bytes of the addresses in an IPv4 header.
+// Offsets of the last byte of each address in an IPv4 header.
 const source, destination = 15, 19
 
 type packet struct {
@@ -85,7 +86,7 @@ func open(network string) int {
 	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(tun), syscall.TUNSETIFF, uintptr(unsafe.Pointer(&request))); errno != 0 {
 		log.Fatal("TUNSETIFF: ", errno)
 	}
-	// CUBIC is the default of Linux, and fills a queue. BBR would not.
+	// Use CUBIC, the Linux default, because it fills the queue. BBR would not.
 	ip := exec.Command("ip", "-batch", "-")
 	ip.Stdin = strings.NewReader(strings.NewReplacer("DEVICE", device, "NET", network).Replace(`
 		link set DEVICE txqueuelen 10000 up

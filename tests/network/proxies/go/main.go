@@ -1,6 +1,6 @@
-// Command proxy is httputil.ReverseProxy before one member.
+// Command proxy runs httputil.ReverseProxy in front of one member.
 //
-// usage: proxy default|best ADDRESS TLS-ADDRESS MEMBER-ADDRESS
+// Usage: proxy default|best ADDRESS TLS-ADDRESS MEMBER-ADDRESS
 package main
 
 import (

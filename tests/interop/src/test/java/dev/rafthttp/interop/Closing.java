@@ -2,11 +2,11 @@ package dev.rafthttp.interop;
 
 import java.util.List;
 
-/** Closes many, so that one that cannot be closed leaves none of the others behind. */
+/** Closes multiple resources, continuing after failures. */
 final class Closing {
     private Closing() {}
 
-    /** Closes all of them, in their order. */
+    /** Closes the resources in order. Failures are thrown at the end as suppressed exceptions. */
     static void all(List<? extends AutoCloseable> these) {
         IllegalStateException failed = null;
         for (AutoCloseable each : these) {

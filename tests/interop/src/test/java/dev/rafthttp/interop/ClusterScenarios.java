@@ -19,9 +19,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One cluster that goes through a class's scenarios in their order, and what must hold after each: all members are
- * healthy and agree, no acknowledged put is lost, and etcd complains of nothing but what the scenario broke. After a
- * scenario that fails the next one gets a cluster of its own: the old one may be without a member, or have one too many.
+ * Base class for ordered scenarios that share one cluster. After each scenario it checks that all members are healthy
+ * and consistent, that no acknowledged put was lost, and that etcd logged no unexpected warnings.
+ *
+ * <p>The cluster is replaced after a failed scenario, which may have left its membership half changed.
  */
 @ExtendWith(ClusterScenarios.FailureTracker.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -38,7 +39,7 @@ abstract class ClusterScenarios {
     private boolean spoiled;
     private int started;
 
-    /** Tells a class's instance which of its scenarios failed, be it in itself or in what must hold after it. */
+    /** Marks the cluster for replacement when a scenario or one of its postconditions fails. */
     static final class FailureTracker implements AfterTestExecutionCallback, TestWatcher {
         @Override
         public void afterTestExecution(ExtensionContext context) {
@@ -70,13 +71,12 @@ abstract class ClusterScenarios {
 
     private void newCluster() {
         written = new AcknowledgedWrites();
-        // A leader keeps 5,000 entries beyond its last snapshot; a small count makes it take one often enough to
-        // matter.
+        // A leader retains 5,000 entries behind its last snapshot. A low snapshot count triggers compaction sooner.
         cluster = EtcdCluster.start(release, form, folder.resolve("cluster-" + ++started), "--snapshot-count=100");
         clusterStarted();
     }
 
-    /** Called when a cluster is healthy for the first time. */
+    /** Called when a new cluster first becomes healthy. */
     void clusterStarted() {}
 
     @BeforeEach
@@ -109,7 +109,7 @@ abstract class ClusterScenarios {
         }
     }
 
-    /** Whether the scenario has failed, so that nothing need hold any more. */
+    /** Returns whether the current scenario failed, in which case its postconditions are skipped. */
     boolean hasFailed() {
         return spoiled;
     }

@@ -14,9 +14,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** Kubernetes' API server, controller manager and scheduler on one host. Its folder gets the file {@code token} for clients. */
+/**
+ * Runs the Kubernetes API server, controller manager and scheduler on one host. Writes the clients' bearer token to the
+ * file {@code token} in its directory.
+ */
 final class ControlPlane implements AutoCloseable {
-    /** As in workload.py. */
+    /** Must match the port in workload.py. */
     private static final int PORT = 45_443;
 
     private static final String URL = "https://127.0.0.1:" + PORT;
@@ -33,7 +36,7 @@ final class ControlPlane implements AutoCloseable {
         this.folder = folder;
     }
 
-    /** Returns when the API server is ready. */
+    /** Starts the control plane and waits until the API server is ready. */
     void start() throws IOException {
         Files.writeString(folder.resolve("token"), token);
         startApiServer();
@@ -45,7 +48,7 @@ final class ControlPlane implements AutoCloseable {
                 clusters: [{name: test, cluster: {server: "%s", insecure-skip-tls-verify: true}}]
                 users: [{name: test, user: {token: "%s"}}]
                 """.formatted(URL, token));
-        // With an election these two would end after 10 s without etcd, and no kubelet starts them again.
+        // With leader election, both processes would exit after a 10 s etcd outage, and nothing would restart them.
         List<String> common = List.of("--kubeconfig=" + config, "--secure-port=0", "--leader-elect=false");
         start("kube-scheduler", common);
         List<String> controllers = new ArrayList<>(common);

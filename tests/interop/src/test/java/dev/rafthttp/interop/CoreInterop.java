@@ -8,8 +8,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
- * What real etcd members must go through unharmed with every topology, also with TLS: large values, a snapshot, a member
- * that comes and goes, and one that is killed.
+ * Scenarios for every topology, with or without TLS: large values, snapshots, membership changes and a leader crash.
  */
 abstract class CoreInterop extends LargeInterop {
     CoreInterop(Topology.Form form) {
@@ -19,25 +18,24 @@ abstract class CoreInterop extends LargeInterop {
     @Test
     @Order(50)
     void shouldVoteAndThenEndWhenAMemberIsAddedPromotedAndRemoved() {
-        // Asked again until it agrees: it changes members only when all have been connected for five seconds.
+        // etcd rejects membership changes until all members have been connected for 5 s. The test retries them.
         audit.expects("rejecting member (add|promote|remove) request.*unhealthy cluster");
         List<EtcdMember> voters = List.copyOf(cluster.members());
         EtcdMember added = cluster.addLearner("d");
-        // Since 3.7, a member that begins with a long snapshot refuses everything, itself included, until the next
-        // entry comes.
+        // Since 3.7, a member that joins from a large snapshot rejects all messages until it receives a new entry.
         try (WriteLoad load = Puts.start(cluster, voters, written, "joining")) {
             audit.breaks(added);
             awaitPuts(load, 1);
         }
-        // It is dialled before it has caught up far enough to know by whom.
+        // Peers dial the new member before it has applied the entries that add them.
         audit.expects("failed to find remote peer in cluster");
-        // When it is removed, what it sends is refused until it is told.
+        // Peers reject the removed member's messages until it learns of its removal.
         audit.expects(
                 "rejected stream from remote peer because it was removed|rejected Raft message from removed member");
         audit.expects("failed to process Raft message.*cannot process message from removed member");
-        // It stops its Raft while messages still come, or takes one for so long that its sender gives up.
+        // Messages can arrive after the member stops Raft, or block until the sender cancels the request.
         audit.expectsOf(added, "failed to process Raft message.*(raft: stopped|context canceled)");
-        // It is asked to vote before it has caught up.
+        // Promotion is attempted before the learner has caught up.
         audit.expects("rejecting promote learner|failed to promote a member.*in sync with leader");
         audit.expects("the member has been permanently removed|data-dir used by this member must be removed");
         cluster.promote(added);

@@ -2,7 +2,7 @@ package dev.rafthttp.interop;
 
 import org.junit.jupiter.api.Tag;
 
-/** The reference: what holds without a relay. */
+/** Runs the scenarios without a relay, as a baseline. */
 @Tag("etcd")
 class DirectEtcdIT extends EtcdInterop {
     DirectEtcdIT() {

@@ -4,7 +4,7 @@ import dev.rafthttp.testkit.FreeUrls;
 import java.net.URI;
 import java.util.List;
 
-/** Members that reach each other where they listen. */
+/** A topology in which members connect to each other directly. */
 class DirectTopology implements Topology {
     @Override
     public MemberUrls place(String name) {

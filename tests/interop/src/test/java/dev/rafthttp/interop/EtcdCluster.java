@@ -23,21 +23,21 @@ import java.util.stream.Collectors;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Real etcd members that form a cluster over a topology, and what one asks such a cluster. */
+/** A cluster of real etcd processes connected through a {@link Topology}. */
 final class EtcdCluster implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    /** Flags for members that must keep their leader while many processes start beside them. */
+    /** Flags that prevent spurious elections while other processes are starting on the same machine. */
     static final String[] PATIENT = {"--pre-vote", "--election-timeout=2500"};
 
-    /** What members start with, unless they are told otherwise. */
+    /** The etcd release for new members. */
     private final EtcdRelease release;
 
     private final Topology topology;
     private final Path folder;
     private final List<String> flags;
     private final Map<String, EtcdMember> members = new LinkedHashMap<>();
-    /** Those that are no more of the cluster, whose processes may not have noticed. */
+    /** Removed members, whose processes may still be running. */
     private final List<EtcdMember> removed = new ArrayList<>();
 
     private final Map<String, Client> clients = new LinkedHashMap<>();
@@ -49,12 +49,12 @@ final class EtcdCluster implements AutoCloseable {
         this.flags = List.copyOf(flags);
     }
 
-    /** What happens to a member's empty folder before it starts for the first time, to several at the same time. */
+    /** Prepares a member's data directory before its first start. Called concurrently for different members. */
     interface Preparation {
         void prepare(MemberUrls member, Path data, List<String> bootstrap);
     }
 
-    /** Starts three members, a, b and c, and waits until they are healthy. */
+    /** Starts members a, b and c, and waits until they are healthy. */
     static EtcdCluster start(EtcdRelease release, Topology.Form form, Path folder, String... flags) {
         return start(release, form, "interop", folder, (member, data, bootstrap) -> {}, flags);
     }
@@ -83,7 +83,7 @@ final class EtcdCluster implements AutoCloseable {
         List<String> bootstrap = List.of(
                 "--initial-cluster=" + MemberUrls.named(all, MemberUrls::frontend), "--initial-cluster-token=" + token);
         topology.start(all);
-        // A restore takes seconds per member.
+        // Run in parallel because a restore takes several seconds per member.
         all.parallelStream()
                 .forEach(urls -> preparation.prepare(urls, home(urls.name()).resolve("data"), bootstrap));
         for (MemberUrls urls : all) {
@@ -117,7 +117,7 @@ final class EtcdCluster implements AutoCloseable {
         return member;
     }
 
-    /** etcdctl against all members. */
+    /** Returns an etcdctl client that uses all members as endpoints. */
     Etcdctl etcdctl() {
         return new Etcdctl(
                 release,
@@ -128,14 +128,14 @@ final class EtcdCluster implements AutoCloseable {
         return new Etcdctl(release, List.of(member.urls().client()));
     }
 
-    /** A client of this member alone, which the cluster closes. */
+    /** Returns a client connected only to the given member. The client is closed with the cluster. */
     Client client(EtcdMember member) {
         return clients.computeIfAbsent(
                 member.name(),
                 name -> Client.builder().endpoints(member.urls().client()).build());
     }
 
-    /** Returns a member's ID. Waits for a member that is starting, and asks the others about one that is down. */
+    /** Returns a member's ID. Waits if the member is starting, and queries the leader if the member is down. */
     String idOf(EtcdMember member) {
         if (!member.process().isAlive()) {
             JsonPrimitive name = new JsonPrimitive(member.name());
@@ -150,7 +150,7 @@ final class EtcdCluster implements AutoCloseable {
                 .until(() -> hex(status(member).getAsJsonObject("header").get("member_id")), id -> !id.isEmpty());
     }
 
-    /** The cluster's ID as hex. */
+    /** Returns the cluster ID in hexadecimal. */
     String clusterId() {
         return hex(etcdctl()
                 .json("member", "list")
@@ -163,7 +163,7 @@ final class EtcdCluster implements AutoCloseable {
         return leaderAmong(members());
     }
 
-    /** Waits until one of the other members leads. This one is not asked: a member without a leader may not respond. */
+    /** Waits until another member is the leader. Does not query {@code old}, which may be unresponsive. */
     EtcdMember leaderOtherThan(EtcdMember old) {
         return leaderAmong(members().stream().filter(member -> member != old).toList());
     }
@@ -175,7 +175,7 @@ final class EtcdCluster implements AutoCloseable {
                 .until(() -> leaderNow(candidates), found -> found != null);
     }
 
-    /** Lets the leader hand over to another member, which on a busy machine takes more than one try. */
+    /** Transfers leadership to the given member, retrying because the transfer can time out on a busy machine. */
     void handOverTo(EtcdMember next) {
         String id = idOf(next);
         polling("leadership of member " + next.name())
@@ -189,7 +189,7 @@ final class EtcdCluster implements AutoCloseable {
                 });
     }
 
-    /** How many streams the relays, if there are any, have cut because nothing came for a while. */
+    /** Returns the number of streams that the relays closed because of a read timeout. */
     long silentStreams() {
         return topology.relays().stream().mapToLong(Relay::silentStreams).sum();
     }
@@ -213,7 +213,7 @@ final class EtcdCluster implements AutoCloseable {
         return null;
     }
 
-    /** The highest term that a member knows. */
+    /** Returns the highest term reported by any member. */
     long term() {
         long term = 0;
         for (JsonElement each : statuses(members.values())) {
@@ -231,7 +231,7 @@ final class EtcdCluster implements AutoCloseable {
         return statuses(List.of(member)).get(0).getAsJsonObject().getAsJsonObject("Status");
     }
 
-    /** What each of these members says of itself, by one command. */
+    /** Fetches the status of the given members with a single etcdctl command. */
     private JsonArray statuses(Collection<EtcdMember> these) {
         return new Etcdctl(
                         release,
@@ -248,8 +248,8 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until every stream through the relays is attached. Members are healthy with a part of them; on a busy machine dials are
-     * given up meanwhile, and what was made of those is replaced, which members tell as if it were trouble.
+     * Waits until all relayed streams are attached. A cluster can be healthy while some dials are still timing out and
+     * being retried, which would cause warnings in the log of the first scenario.
      */
     private void awaitStreams() {
         polling("all streams through the relays, whose logs are in " + folder)
@@ -258,7 +258,7 @@ final class EtcdCluster implements AutoCloseable {
                         .allSatisfy(relay -> assertThat(relay.detachedStreams()).isEmpty()));
     }
 
-    /** Waits until all members have applied the same, and holds them to the same hash of it. */
+    /** Waits until all members report the same revision and key-value hash. */
     void assertSameHash() {
         polling("the same revision and hash on all members").untilAsserted(() -> {
             Map<String, JsonObject> hashes = hashes();
@@ -295,7 +295,7 @@ final class EtcdCluster implements AutoCloseable {
 
     EtcdMember addLearner(MemberUrls urls) {
         String name = urls.name();
-        // etcd changes members only when all have been connected for five seconds.
+        // etcd rejects membership changes until all members have been connected for 5 s.
         JsonObject added = polling("addition of member " + name)
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(
@@ -305,7 +305,7 @@ final class EtcdCluster implements AutoCloseable {
                 .getAsJsonObject("member");
         String id = hex(added.get("ID"));
         topology.add(urls, id, clusterId());
-        // It asks any of them for the members, and gives up if it is not among them.
+        // The new member fetches the member list from an arbitrary peer, and exits if it is not listed.
         polling("news of member " + name + " at all others")
                 .until(() ->
                         running().stream().allMatch(member -> listed(member).containsKey(id)));
@@ -319,13 +319,13 @@ final class EtcdCluster implements AutoCloseable {
         return member;
     }
 
-    /** Makes a learner a voter, as soon as it has caught up. */
+    /** Promotes a learner to a voter, retrying until it has caught up. */
     void promote(EtcdMember learner) {
-        // Asked of a voter: etcdctl may else ask the learner itself each time, which refuses.
+        // Use the leader as the endpoint. Otherwise etcdctl may keep picking the learner, which rejects the request.
         promote(learner, leader());
     }
 
-    /** The same, asked of another member, which passes the request on to the leader. */
+    /** Promotes a learner through the given member, which forwards the request to the leader. */
     void promote(EtcdMember learner, EtcdMember asked) {
         String id = idOf(learner);
         polling("promotion of member " + learner.name())
@@ -333,7 +333,7 @@ final class EtcdCluster implements AutoCloseable {
                         .doesNotThrowAnyException());
     }
 
-    /** Takes a member out of the cluster. */
+    /** Removes a member from the cluster. */
     void remove(EtcdMember member) {
         String id = idOf(member);
         members.remove(member.name());
@@ -348,7 +348,7 @@ final class EtcdCluster implements AutoCloseable {
         topology.remove(member.urls(), id);
     }
 
-    /** Gives a member another peer URL, and starts it there, so that all have to dial it anew. */
+    /** Assigns a new peer URL to a member and restarts it, which forces all peers to redial. */
     void move(EtcdMember member) {
         String id = idOf(member);
         MemberUrls moved = topology.move(member.urls());
@@ -358,21 +358,21 @@ final class EtcdCluster implements AutoCloseable {
         member.restartAt(moved);
     }
 
-    /** Gives a member behind a relay another peer URL, and leaves it running. */
+    /** Assigns a new peer URL to a member behind a relay without restarting the member. */
     void changePeerUrl(EtcdMember member) {
         URI frontend = topology.move(member.urls()).frontend();
         etcdctlUntilDone(List.of("member", "update", idOf(member), "--peer-urls=" + frontend));
         member.advertise(frontend);
     }
 
-    /** Repeats a command until it succeeds. */
+    /** Retries an etcdctl command until it succeeds. */
     void etcdctlUntilDone(List<String> arguments) {
         polling("etcdctl " + arguments)
                 .untilAsserted(() -> assertThatCode(() -> etcdctl().run(arguments.toArray(String[]::new)))
                         .doesNotThrowAnyException());
     }
 
-    /** The peer URLs under which all members know this one. */
+    /** Returns the union of the peer URLs that all members list for the given member. */
     Set<String> advertised(EtcdMember member) {
         String id = idOf(member);
         return members().stream()
@@ -381,7 +381,7 @@ final class EtcdCluster implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** The members of the cluster as one of them knows it, by ID. */
+    /** Returns the member list reported by the given member, keyed by ID. */
     private Map<String, JsonObject> listed(EtcdMember member) {
         return etcdctl(member).json("member", "list").getAsJsonObject().getAsJsonArray("members").asList().stream()
                 .map(JsonElement::getAsJsonObject)
@@ -405,7 +405,7 @@ final class EtcdCluster implements AutoCloseable {
         return Long.toHexString(Long.parseUnsignedLong(decimal.getAsString()));
     }
 
-    /** Each look starts a process. Without a pause, these would take the processor from the members that are waited for. */
+    /** Each poll starts a process, so a shorter interval would starve the members of CPU. */
     private static ConditionFactory polling(String what) {
         return await(what).atMost(PATIENCE).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(200));
     }

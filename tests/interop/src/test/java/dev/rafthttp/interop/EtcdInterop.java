@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/** All that real etcd members must go through unharmed, the same with every topology that has no TLS. */
+/** The full set of scenarios, run against every topology without TLS. */
 abstract class EtcdInterop extends CoreInterop {
     EtcdInterop(Topology.Form form) {
         super(form);
@@ -46,7 +46,7 @@ abstract class EtcdInterop extends CoreInterop {
         long granted = System.nanoTime();
         follower.run("put", "--lease=" + lease, "leased", "here");
 
-        // Until the lease would have ended.
+        // Renew until the remaining TTL exceeds what would be left of the original grant.
         await("more time than the lease had without being renewed")
                 .atMost(Duration.ofSeconds(55))
                 .pollInterval(Duration.ofMillis(200))

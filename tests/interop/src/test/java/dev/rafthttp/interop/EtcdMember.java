@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A real etcd process, which can be killed, suspended and started again on the same data. */
+/** A real etcd process that can be killed, suspended and restarted with the same data directory. */
 final class EtcdMember implements AutoCloseable {
     private final Path folder;
     private final List<String> flags;
@@ -16,9 +16,9 @@ final class EtcdMember implements AutoCloseable {
     private ChildProcess process;
 
     /**
-     * Starts it.
+     * Starts the member.
      *
-     * @param bootstrap the flags that say which cluster it starts in
+     * @param bootstrap the {@code --initial-cluster*} flags
      */
     EtcdMember(EtcdRelease release, MemberUrls urls, Path folder, List<String> bootstrap, List<String> extra) {
         this.release = release;
@@ -48,7 +48,7 @@ final class EtcdMember implements AutoCloseable {
         return process;
     }
 
-    /** Starts it again after it ended, on the data and the log that it left. */
+    /** Restarts the stopped member with its existing data directory and log file. */
     void restart() {
         if (process.isAlive()) {
             throw new IllegalStateException("member " + name() + " is running: " + process);
@@ -56,23 +56,23 @@ final class EtcdMember implements AutoCloseable {
         process = launch();
     }
 
-    /** The same, with another version of etcd. */
+    /** Restarts the stopped member with a different etcd release. */
     void restartWith(EtcdRelease other) {
         release = other;
         restart();
     }
 
-    /** Notes the peer URL that its cluster has been told. The process runs on. */
+    /** Records a new advertised peer URL without restarting the process. */
     void advertise(URI frontend) {
         urls = urls.withFrontend(frontend);
     }
 
-    /** Sets the URLs for its next start. */
+    /** Sets the URLs to use on the next start. */
     void relocate(MemberUrls moved) {
         urls = moved;
     }
 
-    /** Starts it again at other URLs; its cluster must have been told. */
+    /** Restarts the stopped member with new URLs. The caller must update the cluster's member list first. */
     void restartAt(MemberUrls moved) {
         urls = moved;
         restart();

@@ -9,23 +9,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The programs of one version of etcd, as {@code .ci/etcd} finds them.
+ * The binaries of one etcd version, as located by {@code .ci/etcd}.
  *
- * @param restorer restores snapshots: etcdctl before there was etcdutl
- * @param flags that its members start with, since the names of some differ from version to version
+ * @param restorer the snapshot restore tool: etcdutl, or etcdctl before 3.5
+ * @param flags additional version-specific member flags
  */
 record EtcdRelease(String version, String etcd, String etcdctl, String restorer, List<String> flags) {
-    /** The system property that chooses the version for tests. Without it, they take the oldest, which is Debian's. */
+    /** The system property that selects the etcd version. Defaults to the oldest version, which Debian ships. */
     private static final String PROPERTY = "etcd.version";
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    /** All versions that {@code .ci/etcd-versions} names, oldest first. */
+    /** Returns the versions listed in {@code .ci/etcd-versions}, oldest first. */
     static List<String> versions() {
         return Command.of(script(), "versions").timeout(LIMIT).check().lines().toList();
     }
 
-    /** The programs of a version. Fails if it is not installed. */
+    /** Returns the release with the given version, or throws if it is not installed. */
     static EtcdRelease of(String version) {
         Path folder = folder(version)
                 .orElseThrow(() ->
@@ -49,7 +49,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
         }
     }
 
-    /** That of this version, or of the next version that has it. */
+    /** Returns the path of a tool in this version, falling back to the next version that includes it. */
     private static String tool(String name, String version) {
         List<String> versions = versions();
         return versions.subList(Math.max(0, versions.indexOf(version)), versions.size()).stream()
@@ -61,7 +61,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
                 .orElse(name);
     }
 
-    /** The version that tests use. Fails if it is missing. */
+    /** Returns the release selected for this test run, or throws if it is not installed. */
     static EtcdRelease forTests() {
         return of(System.getProperty(PROPERTY, versions().get(0)));
     }
@@ -70,7 +70,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
         return Checkout.resolve(".ci/etcd").toString();
     }
 
-    /** The same, whose members compare their data with that of their peers when they start, and then in this interval. */
+    /** Returns a copy whose members run corruption checks at startup and then at the given interval. */
     EtcdRelease withCorruptionChecks(Duration interval) {
         String seconds = interval.toSeconds() + "s";
         return new EtcdRelease(
@@ -84,7 +84,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
                         : List.of("--feature-gates=InitialCorruptCheck=true", "--corrupt-check-time=" + seconds));
     }
 
-    /** The number of its minor version: 6 of 3.6.16. */
+    /** Returns the minor version, such as 6 for 3.6.16. */
     int minor() {
         return minor(version);
     }
@@ -93,7 +93,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
         return Integer.parseInt(version.split("\\.")[1]);
     }
 
-    /** {@code 3.6.0} of 3.6.16, as clusters have it. */
+    /** Returns the cluster version, such as {@code 3.6.0} for 3.6.16. */
     String clusterVersion() {
         return "3." + minor() + ".0";
     }

@@ -10,11 +10,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** etcd's own command-line client, against one or more members. */
+/** Runs etcdctl against one or more members. */
 final class Etcdctl {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Above {@link #COMMAND_TIMEOUT}, so that etcdctl itself says what it waited for, and the 60 s of a performance check. */
+    /** Exceeds {@link #COMMAND_TIMEOUT}, so that etcdctl reports its own timeouts, and the 60 s performance check. */
     private static final Duration LIMIT = Duration.ofSeconds(120);
 
     private final EtcdRelease release;
@@ -26,9 +26,9 @@ final class Etcdctl {
     }
 
     /**
-     * Runs a command and returns what it printed.
+     * Runs a command and returns its output.
      *
-     * @throws Command.FailedException with etcdctl's own words
+     * @throws Command.FailedException if etcdctl fails; the message includes its output
      */
     String run(String... arguments) {
         List<String> command = new ArrayList<>(List.of(

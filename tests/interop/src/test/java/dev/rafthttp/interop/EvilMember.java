@@ -10,10 +10,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Listens in the place of a member, and responds to whoever asks for its msgapp stream with bytes that no member sends. Each
- * connection has a thread.
- */
+/** Impersonates a member and responds to msgapp stream requests with malformed data. Uses one thread per connection. */
 final class EvilMember implements AutoCloseable {
     private final SocketServer server;
     private final String version;
@@ -22,10 +19,12 @@ final class EvilMember implements AutoCloseable {
     private final AtomicInteger served = new AtomicInteger();
 
     /**
-     * @param url where the member's peers find it
-     * @param version that it announces
-     * @param cluster the cluster's ID
-     * @param stream what it sends
+     * Starts listening.
+     *
+     * @param url the peer URL of the impersonated member
+     * @param version the server version to report
+     * @param cluster the cluster ID
+     * @param stream the response body for msgapp streams
      */
     EvilMember(URI url, String version, String cluster, byte[] stream) {
         this.version = version;
@@ -35,7 +34,7 @@ final class EvilMember implements AutoCloseable {
         server.start(this::respond);
     }
 
-    /** How many stream requests it has responded to. */
+    /** Returns the number of msgapp stream requests served. */
     int served() {
         return served.get();
     }
@@ -57,7 +56,7 @@ final class EvilMember implements AutoCloseable {
             served.incrementAndGet();
         }
         while (in.readLine() != null) {
-            // Until the other end has had enough.
+            // Keep the connection open until the client closes it.
         }
     }
 

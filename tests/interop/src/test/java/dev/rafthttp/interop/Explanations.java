@@ -8,32 +8,32 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** Which suspicious lines of etcd's logs a scenario explains by what it did. */
+/** The suspicious etcd log lines that a scenario is expected to cause. */
 final class Explanations {
-    /** What members without a relay were seen to say when one of them was killed, restored or removed. */
+    /** Messages observed in clusters without a relay when a member was killed, restored or removed. */
     private static final Pattern OF_A_BROKEN_MEMBER =
             Pattern.compile("^(lost|closed|stopped|established) TCP streaming connection"
                     + "|^peer became inactive|^prober detected unhealthy status"
                     + "|^failed to reach the peer URL|^failed to get version"
-                    // Of one that starts on a busy machine: it accepts no connection, and dials are given up.
+                    // A member that starts on a busy machine is slow to accept connections, so dials time out.
                     + "|^dropped internal Raft message since sending buffer is full|^rejected connection"
-                    // Of one that comes back: what it proposes at once may be in the very snapshot that it is sent.
+                    // A restarted member's first proposal may be included in the snapshot that it receives.
                     + "|^failed to publish local member to cluster through raft"
-                    // Of one that was sent snapshot data, and has since taken a snapshot of its own.
+                    // The member received a snapshot and has since created a newer one.
                     + "|^found orphaned .snap.db file"
-                    // Of one that was killed while it wrote a snapshot of its own.
+                    // The member was killed while writing a snapshot.
                     + "|^failed to unmarshal snappb.Snapshot|^failed to read a snap file|^renamed to a broken snap file"
-                    // Of one that starts again, from 3.6 on: its log and its database both have a member's new URL.
+                    // Since 3.6, a restarted member replays a URL update that is already in its database.
                     + "|^ignored already updated member"
-                    // Of one that is new, from 3.6 on: it looks for the version of its database, which is still empty.
+                    // Since 3.6, a new member looks up the schema version in its still empty database.
                     + "|^Failed to detect schema version|^failed to update storage version");
 
-    /** The members that the scenario broke, and their IDs. */
+    /** IDs of the members that the scenario disrupted, keyed by name. */
     private final Map<String, String> broken = new LinkedHashMap<>();
 
     private final List<Predicate<LogScan.Line>> alsoExpected = new ArrayList<>();
 
-    /** The member is broken, or the way to it. */
+    /** Records that the scenario disrupts a member or its connections. */
     void breaks(String member, String id) {
         broken.put(member, id);
     }
@@ -42,20 +42,20 @@ final class Explanations {
         return broken.keySet();
     }
 
-    /** Any member may say this. */
+    /** Allows matching lines from any member. */
     void expects(String linePattern) {
         Pattern expected = Pattern.compile(linePattern);
         alsoExpected.add(line -> expected.matcher(line.text()).find());
     }
 
-    /** This member may say this. */
+    /** Allows matching lines from the given member only. */
     void expectsOf(String member, String linePattern) {
         Pattern expected = Pattern.compile(linePattern);
         alsoExpected.add(line ->
                 line.member().equals(member) && expected.matcher(line.text()).find());
     }
 
-    /** Whether they explain the line. */
+    /** Returns whether the line is expected in this scenario. */
     boolean hold(LogScan.Line line) {
         return isAboutABrokenMember(line)
                         && OF_A_BROKEN_MEMBER.matcher(line.message()).find()

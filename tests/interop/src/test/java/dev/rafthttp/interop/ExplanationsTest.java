@@ -32,7 +32,7 @@ class ExplanationsTest {
                 .isFalse();
     }
 
-    /** A member that is removed stops its Raft while messages still come. */
+    /** A removed member stops Raft while messages are still arriving. */
     @Test
     void shouldHoldForTheOneMemberThatIsExpectedToSayIt() {
         explanations.expectsOf("d", STOPPED + ".*raft: stopped");

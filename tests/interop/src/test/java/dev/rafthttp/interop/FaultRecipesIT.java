@@ -18,8 +18,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The recipes of docs/guides/testing-with-faults.md, on real etcd members: what the members do is what Raft says. After each one the faults end, no
- * acknowledged put is lost, all members agree, and no safety property was violated.
+ * Runs the recipes in docs/guides/testing-with-faults.md against real etcd members. After each recipe, clears the
+ * faults and checks that no acknowledged put was lost, all members agree, and no safety property was violated.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("etcd")
@@ -71,7 +71,7 @@ class FaultRecipesIT {
         return others;
     }
 
-    /** It hears the new leader, and steps down. */
+    /** The old leader still receives messages from the new leader, so it steps down. */
     @Test
     void shouldElectAnotherLeaderWhenNobodyHearsTheLeader() {
         EtcdMember leader = cluster.leader();
@@ -127,7 +127,7 @@ class FaultRecipesIT {
         relay.makeFaults(EACH.formatted("drop", "MsgVoteResp", ""));
         leader.process().kill();
 
-        // Several elections that nobody wins.
+        // Wait for several failed elections.
         await("votes that are lost").atMost(PATIENCE).until(() -> relay.faultsMade() >= 3);
 
         relay.makeFaults();
@@ -157,8 +157,8 @@ class FaultRecipesIT {
     }
 
     /**
-     * A vote raises the term, and the leader steps down when the follower is back. A pre-vote does not. They are usual since etcd
-     * 3.5.
+     * An isolated follower increments its term, which deposes the leader when the follower rejoins. Pre-vote, the
+     * default since etcd 3.5, prevents this.
      */
     @Test
     void shouldDisturbTheLeaderOnlyWithoutPreVotesWhenAFollowerWasAlone() {
@@ -173,7 +173,7 @@ class FaultRecipesIT {
                 lostFrom(follower),
                 lostTo(follower));
 
-        // More than one election.
+        // Wait for more than one election.
         await("votes that are lost").atMost(PATIENCE).until(() -> relay.hits().get(0) >= 5);
         assertThat(relay.hits().get(1)).as("votes of the other kind").isLessThan(5);
         relay.makeFaults();

@@ -5,11 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Creates directories. */
+/** Directory helpers for tests. */
 final class Folders {
     private Folders() {}
 
-    /** The folder, which is there from now on. */
+    /** Creates the directory and any missing parents, and returns it. */
     static Path made(Path folder) {
         try {
             return Files.createDirectories(folder);

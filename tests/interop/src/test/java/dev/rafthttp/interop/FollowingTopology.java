@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Relays that follow etcd's membership: one in front of all members on a single host, or one beside each member. Those
- * beside a member get no {@code --initial-cluster}, and are only told the uplink of a new member.
+ * A topology whose relays track etcd's membership: either one relay for all members on a single host, or one relay per
+ * member. Per-member relays start without {@code --initial-cluster} and only need a new member's uplink URL.
  */
 final class FollowingTopology implements Topology {
     private static final String LOOPBACK = "127.0.0.1";
@@ -111,7 +111,7 @@ final class FollowingTopology implements Topology {
     @Override
     public void update(MemberUrls member, String id) {}
 
-    /** Its relay runs on, so that the member learns of its removal. */
+    /** Leaves the member's relay running so that the member learns of its removal. */
     @Override
     public void remove(MemberUrls member, String id) {
         relays.remove(member.name());

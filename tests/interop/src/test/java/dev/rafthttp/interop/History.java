@@ -24,14 +24,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that put and get a few keys through all members, and note what they see. {@link Porcupine} checks whether one
- * store could have responded so.
+ * Records concurrent puts and gets of a few keys across all members, for a linearizability check by {@link Porcupine}.
  */
 final class History implements AutoCloseable {
     private static final int CLIENTS = 8;
     private static final int KEYS = 8;
 
-    /** Between the end of an operation and the next of the same client. */
+    /** Delay between consecutive operations of one client. */
     private static final int PAUSE_MILLIS = 20;
 
     private static final int TIMEOUT_SECONDS = 5;
@@ -43,10 +42,10 @@ final class History implements AutoCloseable {
     private final List<Future<?>> clients = new ArrayList<>();
 
     /**
-     * An operation as its client saw it. The checker reads these names.
+     * An operation as observed by its client. The component names are the JSON fields that the checker reads.
      *
-     * @param value what was written or read; empty if there was none
-     * @param unknown whether the client got no response
+     * @param value the value written or read, or empty if the key was absent
+     * @param unknown whether the client received no response
      */
     private record Operation(
             int client, String key, boolean put, String value, long begin, long end, boolean unknown) {}
@@ -56,9 +55,9 @@ final class History implements AutoCloseable {
     }
 
     /**
-     * Begins.
+     * Starts the clients.
      *
-     * @param prefix of the keys, which nobody else may use
+     * @param prefix a key prefix reserved for this history
      */
     static History start(EtcdCluster cluster, String prefix) {
         History history = new History(prefix);
@@ -106,7 +105,7 @@ final class History implements AutoCloseable {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 
-    /** Ends the clients, and writes what they saw, one operation per line. */
+    /** Stops the clients and writes the history to a file, one operation per line. */
     Path write(Path file) {
         close();
         Gson gson = new Gson();
@@ -120,7 +119,7 @@ final class History implements AutoCloseable {
         return file;
     }
 
-    /** Ends the clients; fails if one of them did. */
+    /** Stops the clients, and throws if any of them failed. */
     @Override
     public void close() {
         threads.shutdown();
@@ -129,7 +128,7 @@ final class History implements AutoCloseable {
                 throw new IllegalStateException("the clients did not end");
             }
             for (Future<?> client : clients) {
-                // The others were cancelled just now.
+                // shutdown() canceled every client that had not failed.
                 if (!client.isCancelled()) {
                     client.get();
                 }

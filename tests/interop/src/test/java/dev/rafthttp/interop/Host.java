@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Where a member's processes run: this machine itself, or a network namespace of it, which has a loopback of its own.
+ * A host for test processes: either the local machine or a network namespace with its own loopback interface.
  *
- * @param prefix what a command is started by, so that it runs there
- * @param address where its clients and the other hosts reach it
+ * @param prefix the command prefix that runs a process on this host
+ * @param address the IP address at which clients and other hosts reach this host
  */
 record Host(String name, List<String> prefix, String address) {
     static final Host MACHINE = new Host("machine", List.of(), "127.0.0.1");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Does what {@code rafthttp insert} prints, line by line, while clients write. */
+/** Executes the plan printed by {@code rafthttp insert} while clients are writing. */
 @Tag("etcd")
 class InsertionIT {
     private static final URI NODE = URI.create("http://127.0.0.1:2381");
@@ -71,7 +71,7 @@ class InsertionIT {
                 .toList();
     }
 
-    /** The plan has the members in the order of their names. */
+    /** The plan lists members in name order. */
     private void startRelays(EtcdCluster cluster, List<List<String>> commands) {
         for (List<String> words : commands) {
             Host host = cluster.members().get(relays.size()).urls().host();

@@ -9,7 +9,7 @@ import dev.rafthttp.tls.PeerTls;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A member in Java among etcd's, over plain HTTP. */
+/** Tests a Java member in an etcd cluster over plain HTTP. */
 class JavaMemberIT extends JavaMemberInterop<EmbeddedFollower> {
     @Override
     Optional<PeerTls> tls(String name) {
@@ -26,7 +26,7 @@ class JavaMemberIT extends JavaMemberInterop<EmbeddedFollower> {
         assertThat(voters()).contains(java.id().toString()).hasSize(3);
         put(a, "all-up", 300, 64);
         put(b, "large", 3, 1_000_000);
-        // A member whose version etcd cannot read would hold it at 3.0.
+        // The cluster version would remain 3.0 if etcd could not read the Java member's version.
         awaitClusterVersion(release.clusterVersion());
 
         EtcdMember first = leader();

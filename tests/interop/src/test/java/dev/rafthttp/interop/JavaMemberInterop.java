@@ -40,20 +40,20 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two etcd members and one in Java, which is one of their three voters, and what tests do with them.
+ * Base class for tests with three voters: two etcd members and one Java member.
  *
- * @param <M> how the member in Java gets its messages
+ * @param <M> the Java member's implementation, embedded or behind a sidecar
  */
 abstract class JavaMemberInterop<M extends FollowerMember> {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String TOKEN = "java-member";
-    /** What etcd has at the level of warnings: a stream is attached, perhaps in place of one whose dial was given up. */
+    /** Logged as warnings by etcd when a stream is attached or replaces a stream whose dial timed out. */
     private static final Pattern NO_COMPLAINT = Pattern.compile("^(established|closed) TCP streaming connection");
 
-    /** What a member says that starts again, and learns only from its log who its peers are, while one dials it. */
+    /** Logged when a restarted member is dialed before it has recovered its peer list from the log. */
     private static final Pattern OF_A_RESTART = Pattern.compile("^failed to find remote peer in cluster");
 
-    /** Which files a member has, if they speak TLS to each other. */
+    /** TLS files by member name. Empty if TLS is disabled. */
     private final Map<String, PeerTls> tls = new TreeMap<>();
 
     private final Map<String, String> acknowledged = new TreeMap<>();
@@ -71,13 +71,13 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     EtcdMember a;
     EtcdMember b;
 
-    /** The files of peer TLS of one member; empty: it speaks none. */
+    /** Creates the peer TLS files for a member, or returns empty if TLS is disabled. */
     abstract Optional<PeerTls> tls(String name);
 
-    /** Makes the member in Java. */
+    /** Creates the Java member. */
     abstract M javaMember(String name, Founders founders);
 
-    /** Options with which the etcd members start, besides those that all need. */
+    /** Returns additional flags for the etcd members. */
     List<String> etcdOptions() {
         return List.of();
     }
@@ -97,7 +97,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         a = etcd("a", cluster.get("a"), FreeUrls.next(), folder.resolve("a"), bootstrap);
         b = etcd("b", cluster.get("b"), FreeUrls.next(), folder.resolve("b"), bootstrap);
         awaitHealthy(a, b);
-        // Otherwise a test's puts may compact the log before the leader has found out where the member's log ends.
+        // Otherwise the leader may compact its log before it has probed the Java member's last index.
         await("the first entries").atMost(PATIENCE).until(() -> java.committed() > 0);
     }
 
@@ -116,7 +116,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return member;
     }
 
-    /** As {@link #tls}, which may make new files each time. */
+    /** Returns a member's existing TLS files. Unlike {@link #tls}, never creates new ones. */
     Optional<PeerTls> filesOf(String name) {
         return Optional.ofNullable(tls.get(name));
     }
@@ -141,7 +141,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         Closing.all(all);
     }
 
-    /** The Java member never applies configuration changes, so the new member stays unknown to its transport. */
+    /** The Java member never applies configuration changes, so its transport never learns of the new member. */
     @Test
     @Tag("etcd")
     void shouldFollowLeaderWhenItMissedItsAddition() {
@@ -160,9 +160,9 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         Map<String, URI> cluster = new TreeMap<>(founders.urls());
         URI url = peerUrl(name);
         cluster.put(name, url);
-        // etcd changes members only when all have been connected for five seconds.
+        // etcd rejects membership changes until all members have been connected for 5 s.
         retry("addition of " + name, () -> etcdctl(a).run("member", "add", name, "--learner", "--peer-urls=" + url));
-        // The new member exits if the member that it asks does not list it yet.
+        // The new member exits if the peer that it queries does not list it yet.
         await(name + " in the list of b")
                 .atMost(PATIENCE)
                 .until(() -> etcdctl(b).run("member", "list").contains(url.toString()));
@@ -181,7 +181,10 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 .untilAsserted(command::run);
     }
 
-    /** Writes through the survivor commit only because the Java member acknowledges them, or votes for it before. */
+    /**
+     * Kills one etcd member, writes through the other, and restarts the first. The writes can commit only if the Java
+     * member votes and acknowledges them.
+     */
     void outlive(EtcdMember killed, EtcdMember survivor, String prefix) {
         killed.process().kill();
         awaitHealthy(survivor);
@@ -200,13 +203,13 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 .untilAsserted(() -> assertThat(hashes()).hasSize(1));
     }
 
-    /** The Java member is never killed; so whatever happens to the others, nothing is to be said of it. */
+    /** The Java member is never killed, so etcd must not log any warnings about it. */
     void assertNoComplaint() {
         assertThat(complaints()).isEmpty();
         assertThat(java.failures()).isEmpty();
     }
 
-    /** What is suspicious in what the other members say of the Java member. */
+    /** Returns the suspicious etcd log lines that mention the Java member. */
     List<LogScan.Line> complaints() {
         List<LogScan.Line> complaints = new ArrayList<>();
         members.forEach((name, member) -> LogScan.lines(name, member.log(), begin).stream()
@@ -228,7 +231,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                         .isTrue());
     }
 
-    /** What the members said of the Java member. */
+    /** Returns all etcd log lines that mention the Java member. */
     private String saidOfJava() {
         StringBuilder said = new StringBuilder();
         members.forEach((name, member) -> LogScan.lines(name, member.log(), begin).stream()
@@ -237,7 +240,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return said.toString();
     }
 
-    /** Puts many keys; all again if one is refused, as by a leader that has lost its office on a busy machine. */
+    /** Puts {@code count} keys. Retries the whole batch if any put fails, for example after a spurious election. */
     void put(EtcdMember through, String prefix, int count, int bytes) {
         Map<String, String> pairs = new TreeMap<>();
         for (int i = 0; i < count; i++) {
@@ -260,14 +263,14 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         }
     }
 
-    /** Lets the Java member ask the leader to put a key, until it is put: what it sends may be dropped. */
+    /** Proposes a put from the Java member, retrying until it commits because proposals may be dropped. */
     void propose(String key, String value) {
         acknowledged.put(key, value);
         repeatUntil(
                 "the put that was proposed", () -> value.equals(java.puts().get(key)), () -> java.propose(key, value));
     }
 
-    /** Lets the Java member ask the leader for the index of a read, until it has one. */
+    /** Requests a read index from the Java member, retrying until the leader responds. */
     void askForReadIndex() {
         repeatUntil("the index for a read", () -> java.readIndex() > 0, java::askForReadIndex);
     }
@@ -285,12 +288,12 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 });
     }
 
-    /** The other of the two etcd members. */
+    /** Returns the other etcd member. */
     EtcdMember other(EtcdMember member) {
         return member == a ? b : a;
     }
 
-    /** Forgets all puts until now: the Java member got them in a snapshot, or will. */
+    /** Clears the expected puts. The Java member does not decode puts that it receives in a snapshot. */
     void forgetPuts() {
         acknowledged.clear();
     }
@@ -312,7 +315,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                 });
     }
 
-    /** The leader asks every member for its version every 5 s, and raises the cluster's when all have responded. */
+    /** The leader polls member versions every 5 s and raises the cluster version once all members have responded. */
     void awaitClusterVersion(String version) {
         HttpClient http = HttpClient.newHttpClient();
         for (EtcdMember member : members.values()) {
@@ -355,7 +358,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return hex(status(member).getAsJsonObject("header"), "member_id");
     }
 
-    /** The revision of the last change that a member has applied. */
+    /** Returns the latest revision that the member has applied. */
     long revision(EtcdMember member) {
         return status(member).getAsJsonObject("header").get("revision").getAsLong();
     }

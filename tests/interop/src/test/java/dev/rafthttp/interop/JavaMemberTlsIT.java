@@ -20,12 +20,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A member in Java among etcd's, each of which shows a certificate and asks for the others'. */
+/** Tests a Java member in an etcd cluster with mutual TLS. */
 @Tag("etcd")
 class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
     /**
-     * A connection that etcd refused, or that ended during its handshake. A handshake that took too long may be the fault of a busy
-     * machine: etcd waits 10 s for it since 3.5.33, 3.6.14 and 3.7.1.
+     * Matches rejected connections and aborted handshakes. Excludes handshake timeouts (10 s since etcd 3.5.33, 3.6.14
+     * and 3.7.1), which a busy machine can cause.
      */
     private static final Pattern REJECTED = Pattern.compile("rejected connection(?!.*i/o timeout)");
 

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kubernetes' control plane keeps its objects in etcd, behind a relay each, with TLS and compression. It starts and rolls pods on
- * simulated nodes, as {@code kubernetes/workload.py} asks it to. Meanwhile the leader's relay is killed.
+ * Runs a Kubernetes control plane on etcd with one relay per member, TLS and compression. Kills the leader's relay
+ * while {@code kubernetes/workload.py} starts and rolls pods on simulated nodes.
  */
 @Tag("kubernetes")
 class KubernetesIT {
@@ -81,7 +81,7 @@ class KubernetesIT {
                 .getAsJsonObject();
     }
 
-    /** The probe writes about once per second. */
+    /** Waits for 20 more probe writes, which takes about 20 s. */
     private static void awaitProbes(ChildProcess workload, Path work) throws IOException {
         Path acknowledged = work.resolve("acked");
         int before = Files.readAllLines(acknowledged).size();

@@ -14,11 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/**
- * What members send each other in large pieces: values and snapshots. Relays, if there are any, account for every message.
- */
+/** Scenarios with large values and snapshots. Also checks that the relays account for every message. */
 abstract class LargeInterop extends ClusterScenarios {
-    /** More than the 5,000 entries that a leader keeps for a follower that is behind. */
+    /** Exceeds the 5,000 entries that a leader retains for slow followers. */
     private static final int MORE_THAN_A_LEADER_KEEPS = 6_000;
 
     private static final Pattern ENDED_FOR_RENEWAL = Pattern.compile("so that it dials again");
@@ -37,7 +35,7 @@ abstract class LargeInterop extends ClusterScenarios {
         }
     }
 
-    /** Before any other snapshot is sent: etcd does not shorten its log for 30 seconds after one. */
+    /** Must run before any other snapshot is sent, because etcd then suspends log compaction for 30 s. */
     @Test
     @Order(48)
     void shouldCatchUpWhenAFollowerNeedsASnapshot() {
@@ -45,7 +43,7 @@ abstract class LargeInterop extends ClusterScenarios {
         List<EtcdMember> others = new ArrayList<>(cluster.members());
         others.remove(follower);
         audit.breaks(follower);
-        // While it restores the snapshot it knows no peers.
+        // The follower has no peers while it restores the snapshot.
         audit.expects("failed to find remote peer in cluster");
         follower.process().kill();
         Puts.complete(cluster, others, written, "snapshot", MORE_THAN_A_LEADER_KEEPS, 1_000);
@@ -62,9 +60,9 @@ abstract class LargeInterop extends ClusterScenarios {
                         line.member().equals(follower.name()) && line.message().equals("applied snapshot"));
     }
 
-    /** The scenario in which relays get new certificates under load. No member may take another one for inactive. */
+    /** Renews the relay certificates under load, and checks that no member marks a peer as inactive. */
     final void renewTheCertificatesOfRelays() {
-        // etcd says so also when a stream has ended properly, or is replaced.
+        // etcd logs these even when a stream is closed cleanly or replaced.
         audit.expects("(lost|closed|established) TCP streaming connection");
         int members = cluster.members().size();
         int streams = 2 * members * (members - 1);
@@ -84,7 +82,7 @@ abstract class LargeInterop extends ClusterScenarios {
             awaitPuts(load, 100);
         }
         if (loggedByRelays(LATE_DIAL) > lateDials) {
-            // The machine was so busy that a relay gave up a stream which etcd may have accepted.
+            // A relay's dial timed out on a busy machine, but etcd may already have accepted the stream.
             cluster.members().forEach(audit::breaks);
         }
     }
@@ -119,7 +117,7 @@ abstract class LargeInterop extends ClusterScenarios {
         assertThat(counts.out() + counts.dropped()).as(flow).isEqualTo(counts.in());
     }
 
-    /** Between two heartbeats no message is on its way. */
+    /** Polls until the assertion holds. The counters balance only between heartbeats, when nothing is in flight. */
     final void whenAtRest(Consumer<RelayStatus> holds) {
         await("the relays' accounts to balance")
                 .atMost(PATIENCE)
@@ -127,7 +125,7 @@ abstract class LargeInterop extends ClusterScenarios {
                 .untilAsserted(() -> assertThat(relayStatuses()).allSatisfy(holds));
     }
 
-    /** Of the relays that run; empty if the members are wired directly. */
+    /** Returns the status of each running relay, or an empty list in a direct topology. */
     final List<RelayStatus> relayStatuses() {
         return cluster.topology().relays().stream()
                 .filter(relay -> relay.process().isAlive())

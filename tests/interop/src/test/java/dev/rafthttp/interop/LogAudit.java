@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Holds etcd's own view of a scenario to what the scenario did: a suspicious line is explained only if it is about a
- * member that the scenario broke, and if a direct cluster says the same of a broken member.
+ * Checks etcd's logs for unexpected warnings during a scenario. A warning is expected if the scenario declares it, or
+ * if it concerns a disrupted member and also occurs in a cluster without relays.
  */
 final class LogAudit {
     private final EtcdCluster cluster;
@@ -29,23 +29,23 @@ final class LogAudit {
         lateBefore = lateRequests();
     }
 
-    /** Says that the scenario is about to break this member, or the way to it. */
+    /** Declares that the scenario is about to disrupt a member or its connections. */
     void breaks(EtcdMember member) {
         audited.put(member.name(), member);
         explanations.breaks(member.name(), cluster.idOf(member));
     }
 
-    /** Says that the scenario makes members say this, as it does in a direct cluster. */
+    /** Allows matching lines from any member. Use only for lines that also occur without relays. */
     void expects(String linePattern) {
         explanations.expects(linePattern);
     }
 
-    /** Says that the scenario makes this member say this, and no other. */
+    /** Allows matching lines from the given member only. */
     void expectsOf(EtcdMember member, String linePattern) {
         explanations.expectsOf(member.name(), linePattern);
     }
 
-    /** The lines since the scenario's beginning, of all who took part. */
+    /** Returns the lines that all audited members have logged since the scenario started. */
     List<LogScan.Line> lines() {
         return audited.values().stream()
                 .flatMap(member -> LogScan.lines(member.name(), member.log(), since).stream())
@@ -54,8 +54,7 @@ final class LogAudit {
 
     void assertAllExplained() {
         if (cluster.silentStreams() > silentBefore) {
-            // A relay that gets no processor for a second counts as dead. Its member loses connections as if the relay
-            // were killed.
+            // A relay that is starved of CPU for a second times out, which looks like a relay crash to etcd.
             cluster.members().forEach(this::breaks);
         }
         if (lateRequests() > lateBefore) {

@@ -14,16 +14,16 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Reads etcd's log, and tells the lines that speak of trouble. */
+/** Parses etcd's log and classifies suspicious lines. */
 final class LogScan {
     /**
      * One line of etcd's log.
      *
-     * @param caller the source file and line that wrote it
-     * @param text the whole line, as JSON
+     * @param caller the source file and line number of the log statement
+     * @param text the raw JSON line
      */
     record Line(String member, Instant at, String level, String caller, String message, String text) {
-        /** Whether it tells of trouble on the network, in the data or in the program. */
+        /** Returns whether the line indicates a network failure, data corruption or a bug. */
         boolean isSuspicious() {
             return !isNoise()
                     && (LOUD.contains(level) || TROUBLE.matcher(message).find());
@@ -48,36 +48,33 @@ final class LogScan {
                     + "|incompatib|timed out",
             Pattern.CASE_INSENSITIVE);
 
-    /**
-     * What a slow disk or a busy machine makes a healthy member say; and what etcd warns of that is good news: every stream
-     * that a peer has dialled.
-     */
+    /** Harmless warnings, mostly caused by a slow disk or a busy machine. */
     private static final Pattern NOISE = Pattern.compile("(took|taking) too long|overloaded likely from slow disk"
             + "|^slow fdatasync"
             + "|^established TCP streaming connection"
-            // Told every 30 s, of what may have been in an earlier scenario.
+            // Logged every 30 s, so the cause may be an earlier scenario.
             + "|^prober detected unhealthy status|^prober found high clock drift"
             + "|timed out waiting for read index response|ignored out-of-date read index response"
             + "|^timed out sending read state|^cannot fetch hash from slow remote peer"
-            // Of Raft, when a member or the two others got no processor for a second.
+            // Logged by Raft when a member is starved of CPU for a second.
             + "|A tick missed to fire|stepped down to follower since quorum is not active"
             + "|cannot campaign at term [0-9]+ since there are still pending configuration changes"
-            // Of leases and watches, when a leader changes or a client leaves.
+            // Logged for leases and watches when the leader changes or a client disconnects.
             + "|current member isn't a leader|^failed to (send|receive) .* gRPC stream"
             + "|simple token is not cryptographically signed"
-            // 3.6 and newer: a client's request that took more than 300 ms; one port for gRPC and HTTP.
+            // Since 3.6: a client request took over 300 ms, or gRPC and HTTP share a port.
             + "|^request stats$|^Running http and grpc server on single port");
 
     /** The relay verifies a target by requesting a stream in the member's own name. */
     private static final Pattern IDENTITY_CHECK = Pattern.compile(
             "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\"");
 
-    /** Up to 3.5 the source file says it, and later the name of the logger. */
+    /** Raft's lines are identified by source file up to etcd 3.5, and by logger name in later versions. */
     private static final Pattern OF_RAFT = Pattern.compile("\"caller\":\"raft/|\"logger\":\"raft\"");
 
     private LogScan() {}
 
-    /** The lines that a member wrote from {@code since} on; one that is being written at this moment may be missing. */
+    /** Returns the lines that a member logged at or after {@code since}. Skips a partially written last line. */
     static List<Line> lines(String member, Path log, Instant since) {
         List<Line> lines = new ArrayList<>();
         try {

@@ -5,22 +5,22 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One cluster of {@link VersionMatrixIT}, and what happens to it.
+ * One test case of {@link VersionMatrixIT}.
  *
- * @param versions of etcd: one, two neighbours, or all; oldest first
+ * @param versions the etcd versions, oldest first: one, two consecutive ones, or all
  */
 record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
     private static final List<Topology.Form> FORMS = List.of(Topology.Form.ONE_RELAY, Topology.Form.RELAY_EACH);
 
-    /** What happens to a cluster. */
+    /** The scenario to run. */
     enum Kind {
-        /** Faults, changes of members, leases, a large snapshot. With two versions, one member has the newer one. */
+        /** Faults, membership changes, leases and a large snapshot. With two versions, one member runs the newer. */
         FAULTS,
-        /** All members go from each version to the next, one by one, and back by one version. */
+        /** A rolling upgrade through all versions, followed by a downgrade by one version. */
         UPGRADE
     }
 
-    /** All clusters for these versions, which are in order, oldest first. */
+    /** Returns all test cases for the given versions, which must be sorted oldest first. */
     static List<MatrixPlan> all(List<String> versions) {
         List<MatrixPlan> all = new ArrayList<>();
         for (Topology.Form form : FORMS) {
@@ -30,13 +30,13 @@ record MatrixPlan(Kind kind, Topology.Form form, List<String> versions) {
                 }
                 all.add(new MatrixPlan(Kind.FAULTS, form, versions.subList(i, i + 1)));
             }
-            // etcd goes from each minor version only to the next one.
+            // etcd cannot skip minor versions when upgrading.
             all.add(new MatrixPlan(Kind.UPGRADE, form, versions));
         }
         return all;
     }
 
-    /** {@code faults/alone/3.5.30+3.6.16}, or {@code upgrade/beside}. */
+    /** Returns a name such as {@code faults/alone/3.5.30+3.6.16} or {@code upgrade/beside}. */
     @Override
     public String toString() {
         String name = kind.name().toLowerCase(Locale.ROOT) + (form == Topology.Form.ONE_RELAY ? "/alone" : "/beside");

@@ -6,21 +6,21 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Where a member is.
+ * A member's host and URLs.
  *
- * @param frontend the advertised peer URL, where the other members think it is
- * @param real the peer URL it listens at; without a relay the same
- * @param client where its clients reach it
+ * @param frontend the advertised peer URL
+ * @param real the peer URL on which the member listens; equal to {@code frontend} without a relay
+ * @param client the client URL
  */
 record MemberUrls(String name, Host host, URI frontend, URI real, URI client) {
-    /** {@code NAME=URL,NAME=URL}, as etcd and the relay take it. */
+    /** Formats the members as {@code NAME=URL,NAME=URL} for etcd and relay options. */
     static String named(List<MemberUrls> members, Function<MemberUrls, URI> url) {
         return members.stream()
                 .map(member -> member.name() + "=" + url.apply(member))
                 .collect(Collectors.joining(","));
     }
 
-    /** The same member behind another frontend; it listens where it did. */
+    /** Returns a copy with a different advertised URL and the same listen URL. */
     MemberUrls withFrontend(URI moved) {
         return new MemberUrls(name, host, moved, real, client);
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** An operator changes the members with etcdctl, while clients write. Relays are told only a new member's uplink. */
+/** Changes the membership with etcdctl while clients are writing. Relays are given only a new member's uplink URL. */
 @Tag("etcd")
 class MembershipIT {
     @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
@@ -61,7 +61,7 @@ class MembershipIT {
                         .isTrue();
                 awaitRelays(cluster, load, Set.of());
 
-                // Its options name none of these changes.
+                // The relay's options contain none of these changes, so it must recover them after a restart.
                 Relay relay = cluster.topology().relays().get(0);
                 relay.process().kill();
                 relay.restart();
@@ -83,7 +83,7 @@ class MembershipIT {
         }
     }
 
-    /** Waits until each relay has exactly the cluster's members and all their streams, and then for more puts. */
+    /** Waits until every relay has the current member list and all streams are attached, then waits for more puts. */
     private static void awaitRelays(EtcdCluster cluster, WriteLoad load, Set<EtcdMember> learners) {
         List<String> expected = cluster.members().stream()
                 .map(member ->

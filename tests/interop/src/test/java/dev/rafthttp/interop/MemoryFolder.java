@@ -8,14 +8,14 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDirFactory;
 
 /**
- * Makes a test's folder in memory, where there is enough of it, and else on the disk. etcd waits for its disk at every write,
- * and no scenario takes the power away: what a killed process has written stays, in memory too. A class that fails leaves its
- * folder, to be read and then deleted.
+ * Creates temporary directories in {@code /dev/shm} if it has enough space, and on disk otherwise. This avoids the cost
+ * of etcd's fsync calls, and is safe because no scenario simulates a power failure. Directories of failed tests may be
+ * kept for inspection and must then be deleted manually.
  */
 final class MemoryFolder implements TempDirFactory {
     private static final Path MEMORY = Path.of("/dev/shm");
 
-    /** Each member reserves two times 64 MB for its log before it writes; a class has up to seven members. */
+    /** Each member preallocates two 64 MB WAL segments, and a test class runs up to seven members. */
     private static final long NEEDED_BYTES = 4L << 30;
 
     @Override

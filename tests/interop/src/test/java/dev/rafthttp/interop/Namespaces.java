@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Hosts that are network namespaces of this machine: each has a loopback of its own, so that on all of them the same
- * loopback URLs can be in use, and an address on one network with this machine.
+ * Simulates hosts with network namespaces. Each host has its own loopback interface, so all hosts can use the same
+ * loopback URLs, and an address on a subnet shared with the local machine.
  *
- * <p>The bridge is in a namespace too, where no packet filter of the machine meets it.
+ * <p>The bridge has its own namespace, which keeps it clear of the machine's packet filter.
  */
 final class Namespaces implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
-    /** A subnet of 198.18.0.0/15, which is for benchmarks within a machine and routed nowhere (RFC 2544). */
+    /** A subnet of 198.18.0.0/15, which is reserved for benchmarks and never routed (RFC 2544). */
     private static final String SUBNET = "198.18.%d.%d";
 
     private static final int HUB = 254;
@@ -27,9 +27,9 @@ final class Namespaces implements AutoCloseable {
     private final Thread deleteAtExit = new Thread(this::delete, "delete-namespaces");
     private int hosts;
 
-    /** Makes the network that the hosts will be on; needs root. */
+    /** Creates the bridge network. Requires root. */
     Namespaces() {
-        // Interfaces have names of at most 15 characters.
+        // Interface names are limited to 15 characters.
         tag = "rh" + Integer.toString(ThreadLocalRandom.current().nextInt(36 * 36 * 36 * 36), 36);
         subnet = ThreadLocalRandom.current().nextInt(1, 255);
         Runtime.getRuntime().addShutdownHook(deleteAtExit);
@@ -48,7 +48,7 @@ final class Namespaces implements AutoCloseable {
         }
     }
 
-    /** Makes another host. */
+    /** Creates a host attached to the bridge. */
     Host host(String name) {
         String namespace = tag + "-" + name;
         String address = address(++hosts);
@@ -58,18 +58,18 @@ final class Namespaces implements AutoCloseable {
         in(hub(), "link set " + port + " master bridge up");
         in(namespace, "addr add " + address + "/24 dev eth0");
         in(namespace, "link set eth0 up");
-        // Leads nowhere, but etcd complains if there is none.
+        // etcd logs a warning if there is no default route. This one is never used.
         in(namespace, "route add default via " + address(HUB));
         return new Host(name, List.of("nsenter", "--net=/run/netns/" + namespace, "--"), address);
     }
 
-    /** Takes all of it away; processes that still run there end by themselves or are their owner's to end. */
+    /** Deletes all namespaces. The caller is responsible for stopping the processes in them. */
     @Override
     public void close() {
         try {
             Runtime.getRuntime().removeShutdownHook(deleteAtExit);
         } catch (IllegalStateException e) {
-            // The JVM is going down, and deletes them now.
+            // The JVM is shutting down, so the hook deletes the namespaces.
             return;
         }
         delete();

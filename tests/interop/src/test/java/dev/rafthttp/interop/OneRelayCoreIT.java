@@ -1,6 +1,6 @@
 package dev.rafthttp.interop;
 
-/** The core scenarios with one relay in front of the whole cluster. {@link OneRelayEtcdIT} has all of them, in a later tier. */
+/** Runs the core scenarios through a single relay. {@link OneRelayEtcdIT} runs the full set in a slower tier. */
 class OneRelayCoreIT extends CoreInterop {
     OneRelayCoreIT() {
         super(Topology.Form.ONE_RELAY);

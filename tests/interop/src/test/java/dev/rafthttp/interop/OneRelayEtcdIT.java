@@ -2,7 +2,7 @@ package dev.rafthttp.interop;
 
 import org.junit.jupiter.api.Tag;
 
-/** One relay in front of the whole cluster. */
+/** Runs all scenarios through a single relay. */
 @Tag("etcd")
 class OneRelayEtcdIT extends RelayInterop {
     OneRelayEtcdIT() {

@@ -5,8 +5,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * One relay in front of the whole cluster, with TLS on both sides, where etcd asks each client for its certificate. How members
- * come and go with TLS is tried by {@link RelayEachTlsEtcdIT}.
+ * Runs scenarios through a single relay with mutual TLS on both sides. {@link RelayEachTlsEtcdIT} covers membership
+ * changes with TLS.
  */
 @Tag("etcd")
 class OneRelayTlsEtcdIT extends LargeInterop {

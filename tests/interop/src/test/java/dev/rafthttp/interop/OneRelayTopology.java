@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One relay in front of all members of this machine. */
+/** A topology with a single relay in front of all members, all on the local machine. */
 final class OneRelayTopology implements Topology {
     static final String CHECK_SAFETY = "--check-safety";
 
@@ -18,7 +18,7 @@ final class OneRelayTopology implements Topology {
     private final List<String> more;
     private final List<Relay> relays = new ArrayList<>();
 
-    /** @param more options of the relay */
+    /** @param more additional relay options */
     OneRelayTopology(String token, Path folder, PeerCertificates certificates, String... more) {
         this.more = List.of(more);
         this.token = token;

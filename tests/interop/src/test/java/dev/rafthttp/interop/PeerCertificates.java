@@ -9,12 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * TLS between the members and relays of a cluster: each has a certificate of its own, and asks for that of whoever dials. Or none
- * of it.
- */
+/** Issues a mutual TLS certificate to each member and relay of a cluster. */
 final class PeerCertificates {
-    /** For a cluster whose peers speak plain HTTP. */
+    /** Disables TLS. */
     static final PeerCertificates NONE = new PeerCertificates(Optional.empty(), Path.of(""));
 
     private final Optional<TestCa> ca;
@@ -26,20 +23,20 @@ final class PeerCertificates {
         this.folder = folder;
     }
 
-    /** @param folder gets their files, which last as long as the cluster */
+    /** Creates a CA that stores certificates under the given directory. */
     static PeerCertificates in(Path folder) {
         return new PeerCertificates(Optional.of(new TestCa("interop")), Folders.made(folder.resolve("certificates")));
     }
 
-    /** Where a peer is reached: the same place, by TLS if there is any. */
+    /** Returns the URL with the https scheme if TLS is enabled, and unchanged otherwise. */
     URI url(URI plain) {
         return ca.isPresent() ? URI.create("https://" + plain.getAuthority()) : plain;
     }
 
     /**
-     * The options that a process needs, which are the same of etcd and of a relay.
+     * Issues a certificate and returns the TLS options, which are the same for etcd and the relay.
      *
-     * @param hosts by which others dial it, and from which it dials: etcd compares both
+     * @param hosts the listen and source addresses of the process; etcd verifies both against the certificate
      */
     List<String> options(String process, String... hosts) {
         return ca.map(issuer -> {
@@ -53,7 +50,7 @@ final class PeerCertificates {
                 .orElse(List.of());
     }
 
-    /** As {@link #options}, for a relay, which opens its streams again soon after {@link #renewThoseOfRelays}. */
+    /** Like {@link #options}, but also registers the relay for {@link #renewThoseOfRelays}. */
     List<String> optionsOfRelay(String process, String... hosts) {
         if (ca.isPresent()) {
             hostsOfRelays.put(process, hosts);
@@ -61,7 +58,7 @@ final class PeerCertificates {
         return options(process, hosts);
     }
 
-    /** Gives each relay a new key and certificate. */
+    /** Issues a new key and certificate to each relay. */
     void renewThoseOfRelays() {
         hostsOfRelays.forEach((process, hosts) -> ca.orElseThrow().mutual(folder, process, hosts));
     }

@@ -8,7 +8,7 @@ import dev.rafthttp.testkit.Command;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Checks a {@link History}: the Go program in {@code tests/interop/linearizable}, which is built when it is needed. */
+/** Checks a {@link History} with the Go program in {@code tests/interop/linearizable}, which is built on demand. */
 final class Porcupine {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
@@ -17,10 +17,9 @@ final class Porcupine {
     private Porcupine() {}
 
     /**
-     * Holds a history to one store that executes each operation between its begin and its end. The same history with a
-     * stale read put in must fail.
+     * Asserts that a history is linearizable, and that the checker rejects it once a stale read is injected.
      *
-     * @return how many operations were completed
+     * @return the number of completed operations
      */
     static int assertLinearizable(Path history) {
         Path source = Checkout.resolve("tests/interop/linearizable");

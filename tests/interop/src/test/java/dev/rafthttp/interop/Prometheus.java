@@ -23,7 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A real Prometheus, which reads metrics every second and has the alerts of docs/prometheus. */
+/** A real Prometheus server that scrapes every second and evaluates the alert rules in docs/prometheus. */
 final class Prometheus implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final Path RULES = Checkout.resolve("docs/prometheus/rules.yml");
@@ -33,9 +33,9 @@ final class Prometheus implements AutoCloseable {
     private final ChildProcess process;
 
     /**
-     * Starts it. An alert fires after a second, and not after minutes as in a real cluster.
+     * Starts Prometheus with the pending period of every alert shortened to one second.
      *
-     * @param targets where sidecars and relays have their HTTP APIs
+     * @param targets the HTTP API URLs of the sidecars and relays to scrape
      */
     Prometheus(List<URI> targets, Path folder) throws IOException {
         Folders.made(folder);
@@ -68,9 +68,9 @@ final class Prometheus implements AutoCloseable {
     }
 
     /**
-     * The labels of the series that an expression gives now.
+     * Evaluates an instant query and returns the labels of the resulting series.
      *
-     * @throws IllegalArgumentException if Prometheus does not understand the expression
+     * @throws IllegalArgumentException if Prometheus rejects the expression
      */
     List<JsonObject> query(String expression) throws IOException, InterruptedException {
         HttpResponse<String> response =

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A real Prometheus reads the metrics of a relay between real etcd members and of two sidecars. It has the alerts of
- * docs/prometheus, and is asked everything that the board in docs/grafana asks.
+ * Scrapes a relay and two sidecars with a real Prometheus server. Checks the alert rules in docs/prometheus and runs
+ * every query of the dashboard in docs/grafana.
  */
 @Tag("etcd")
 class PrometheusIT {
@@ -79,7 +79,7 @@ class PrometheusIT {
                 .body());
     }
 
-    /** Whether an alert fires for one member about another. */
+    /** Returns whether the inactive-peer alert is firing for the given instance and peer. */
     private static boolean fires(Prometheus prometheus, URI instance, String remote)
             throws IOException, InterruptedException {
         return !prometheus
@@ -123,7 +123,7 @@ class PrometheusIT {
             EtcdMember stopping = cluster.followers().get(0);
             String stoppingId = cluster.idOf(stopping);
             try (Prometheus prometheus = new Prometheus(List.of(relay, nodeA, nodeB), folder.resolve("prometheus"))) {
-                // Three of the relay's proxies with two peers each, and two sidecars with one.
+                // Three relay proxies with two peers each, plus two sidecars with one peer each.
                 await().atMost(PATIENCE)
                         .until(() -> prometheus
                                         .query("etcd_network_active_peers == 1")

@@ -21,24 +21,24 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Runs a {@link WriteLoad} against etcd members, and checks that they keep what they have acknowledged. */
+/** Runs a {@link WriteLoad} against etcd members and verifies that acknowledged writes are retained. */
 final class Puts {
-    /** A put that got no response for so long, as from a member that was killed, is given up, and its key with it. */
+    /** Timeout for background puts. A put that times out, for example on a killed member, is not retried. */
     private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(3);
 
-    /** How long a put may take that has to be acknowledged: on a busy machine seconds. */
+    /** Timeout for puts that must succeed. These can take seconds on a busy machine. */
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    /** Per member. */
+    /** Background writers per member. */
     private static final int WRITERS = 16;
 
-    /** Per member, of puts that only have to be done soon: each waits for a disk, and the disk takes many at once. */
+    /** Writers per member for bulk loads. High concurrency lets etcd batch its disk writes. */
     private static final int WRITERS_THAT_FINISH = 48;
 
-    /** Per member, of puts that have to be acknowledged: etcd gives up a put that it could not commit within 7 s. */
+    /** Limits the bytes in flight per member, because etcd fails a put that does not commit within 7 s. */
     private static final int BYTES_AT_ONCE = 4 << 20;
 
-    /** Between the puts of a background writer. Without it the writers would take the processor from the test. */
+    /** Delay between the puts of a background writer, so that the writers do not starve the test of CPU. */
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     private static final int PAGE = 1_000;
@@ -56,7 +56,7 @@ final class Puts {
         this.timeout = timeout;
     }
 
-    /** Puts {@code count} keys through these members, and returns when all were acknowledged. */
+    /** Puts {@code count} keys through the given members and waits until all are acknowledged. */
     static void complete(
             EtcdCluster cluster,
             List<EtcdMember> through,
@@ -68,7 +68,7 @@ final class Puts {
         WriteLoad.complete(new Puts(written, prefix, valueSize, PATIENCE).clients(cluster, through, writers), count);
     }
 
-    /** Puts small values through these members until it is closed. */
+    /** Starts a background load that puts small values through the given members until closed. */
     static WriteLoad start(EtcdCluster cluster, List<EtcdMember> through, AcknowledgedWrites written, String prefix) {
         return WriteLoad.start(new Puts(written, prefix, 64, GIVEN_UP_AFTER).clients(cluster, through, WRITERS), PAUSE);
     }
@@ -99,7 +99,7 @@ final class Puts {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 
-    /** Reads every key back through the client; what was not acknowledged may be there too. */
+    /** Asserts that every acknowledged write is readable. Unacknowledged writes may also be present. */
     static void assertKept(AcknowledgedWrites written, Client client) {
         assertThat(written.lostIn(readAll(client)))
                 .as("acknowledged keys, of %s, that are lost or changed", written.size())
@@ -118,7 +118,7 @@ final class Puts {
                 if (limit == 1) {
                     throw e;
                 }
-                // Perhaps the values are so large that the page exceeds the client's limit.
+                // The page may have exceeded the client's message size limit, so retry with a single key.
                 limit = 1;
                 continue;
             }
@@ -136,7 +136,7 @@ final class Puts {
     }
 
     private static GetResponse get(Client client, ByteSequence from, int limit) {
-        // A range end of one zero byte means: to the last key there is.
+        // A range end of a single zero byte selects all remaining keys.
         GetOption option = GetOption.builder()
                 .withRange(ByteSequence.from(new byte[] {0}))
                 .withLimit(limit)

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What relays infer from the messages, beside what real etcd members say of themselves. */
+/** Compares the Raft state that relays infer from traffic with the state that etcd members report. */
 @Tag("etcd")
 class RaftOnTheWireIT {
 
@@ -72,7 +72,7 @@ class RaftOnTheWireIT {
                         raft.get("commit").getAsLong()));
     }
 
-    /** The delays are printed, and not asserted, because they are mostly those of starting etcdctl and asking the relays. */
+    /** Delays are printed but not asserted, because etcdctl startup and relay polling dominate them. */
     @ParameterizedTest
     @EnumSource(names = {"PLAIN_RELAY", "RELAY_EACH"})
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
@@ -85,7 +85,7 @@ class RaftOnTheWireIT {
                 String oldId = cluster.idOf(old);
                 List<Relay> relays = new ArrayList<>(cluster.topology().relays());
                 if (form == Topology.Form.RELAY_EACH) {
-                    // No message passes the relay of the killed member.
+                    // The killed member's relay sees no traffic.
                     relays.remove(cluster.members().indexOf(old));
                 }
                 old.process().kill();
@@ -134,7 +134,7 @@ class RaftOnTheWireIT {
                 });
     }
 
-    /** The field of a follower; -1 while the relay does not know it. */
+    /** Returns a numeric field of a follower's status, or -1 if the relay does not report it yet. */
     private static double ofFollower(Relay relay, String id, String field) {
         return objects(raft(relay), "followers").stream()
                 .filter(follower -> follower.get("member").getAsString().equals(id) && follower.has(field))

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A relay in a JVM of its own, which can be killed and started again, and its HTTP API. */
+/** A restartable relay process and a client for its HTTP API. */
 final class Relay implements AutoCloseable {
     private static final Duration API_LIMIT = Duration.ofMinutes(1);
 
@@ -28,8 +28,8 @@ final class Relay implements AutoCloseable {
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
-     * Only Java's second compiler uses the processor's instructions for AES. Without it, ChaCha20 is five times as fast.
-     * {@link JavaMemberTlsIT} has the default suites.
+     * Only the C2 compiler uses AES intrinsics, and without them ChaCha20 is five times faster. {@link JavaMemberTlsIT}
+     * covers the default cipher suites.
      */
     private static final List<String> CHACHA = List.of(
             "-Djdk.tls.client.cipherSuites=TLS_CHACHA20_POLY1305_SHA256",
@@ -41,7 +41,7 @@ final class Relay implements AutoCloseable {
     private final Path folder;
     private ChildProcess process;
 
-    /** Starts it on the host, on this JVM's class path; its folder keeps its state and its log. */
+    /** Starts a relay on the host with this JVM's class path. Its state and log are stored in the given directory. */
     Relay(Host host, URI node, List<String> options, Path folder) {
         this.host = host;
         this.node = node;
@@ -52,7 +52,7 @@ final class Relay implements AutoCloseable {
         process = launch();
     }
 
-    /** Waits until it listens everywhere. Each look starts a process, which takes time from the JVM that is starting. */
+    /** Waits until the relay is ready. Polls slowly because each poll starts a process that competes for CPU. */
     void awaitReady() {
         await("readiness of the relay whose log is in " + folder)
                 .atMost(Duration.ofMinutes(3))
@@ -65,12 +65,12 @@ final class Relay implements AutoCloseable {
         return process;
     }
 
-    /** Where its HTTP API is. */
+    /** Returns the URL of the HTTP API. */
     URI node() {
         return node;
     }
 
-    /** Has its state and its log. */
+    /** Returns the directory that contains the relay's state and log. */
     Path folder() {
         return folder;
     }
@@ -80,9 +80,9 @@ final class Relay implements AutoCloseable {
     }
 
     /**
-     * Tells it of a member, or where one is now.
+     * Adds or updates a member.
      *
-     * @param hop what the next hop is: target or uplink
+     * @param hop the JSON field for the next hop: {@code target} or {@code uplink}
      */
     void putMember(String id, String name, URI frontend, String hop, URI nextHop) {
         JsonObject member = new JsonObject();
@@ -100,17 +100,17 @@ final class Relay implements AutoCloseable {
         return JsonParser.parseString(request("GET", "/v1/status", "")).getAsJsonObject();
     }
 
-    /** Makes faults from now on, by these rules in JSON; none: ends all faults. */
+    /** Replaces the fault rules with the given JSON rules. Passing no rules clears all faults. */
     void makeFaults(String... rules) {
         request("PUT", "/v1/faults", "{\"seed\":1,\"rules\":[" + String.join(",", rules) + "]}");
     }
 
-    /** How many messages all rules have hit. */
+    /** Returns the total number of faults injected by the current rules. */
     long faultsMade() {
         return hits().stream().mapToLong(hits -> hits).sum();
     }
 
-    /** How many messages each rule has hit. */
+    /** Returns the number of faults injected by each rule. */
     List<Long> hits() {
         return JsonParser.parseString(request("GET", "/v1/faults", ""))
                 .getAsJsonObject()
@@ -121,22 +121,22 @@ final class Relay implements AutoCloseable {
                 .toList();
     }
 
-    /** How many streams it has cut because nothing came for a while, as its log says. */
+    /** Returns the number of stream read timeouts in the relay's log. */
     long silentStreams() {
         return logged(SILENCE);
     }
 
-    /** How many lines of its log have this pattern. */
+    /** Returns the number of log lines that match the pattern. */
     long logged(Pattern pattern) {
         return linesWith(pattern).size();
     }
 
-    /** The requests that it has given up because the next hop was late, or the relay itself was. */
+    /** Returns the number of forwarded requests that timed out, according to the relay's log. */
     long lateRequests() {
         return logged(LATE_REQUEST);
     }
 
-    /** Its last warnings and errors, for the message of a test that fails: CI keeps no folder. */
+    /** Returns the most recent warnings and errors for use in failure messages, because CI discards the log files. */
     String lastWarnings() {
         List<String> warnings = linesWith(WARNING);
         return folder.getFileName() + ":\n"
@@ -151,12 +151,12 @@ final class Relay implements AutoCloseable {
         }
     }
 
-    /** What it has found of Raft's safety in the messages since it was started. */
+    /** Returns the Raft safety report for all messages since the relay started. */
     JsonObject safety() {
         return JsonParser.parseString(request("GET", "/v1/safety", "")).getAsJsonObject();
     }
 
-    /** Which streams of members it has nobody to give to, as {@code PROXY -> PEER LANE}. */
+    /** Returns the outbound streams that are not attached, formatted as {@code PROXY -> PEER LANE}. */
     List<String> detachedStreams() {
         List<String> detached = new ArrayList<>();
         for (JsonElement proxy : status().getAsJsonArray("proxies")) {
@@ -186,7 +186,7 @@ final class Relay implements AutoCloseable {
         return host.start(command, folder.resolve("log"));
     }
 
-    /** By bash, which can be started on the relay's host; the API listens at that host's loopback alone. */
+    /** Sends the request with bash on the relay's host, because the API listens only on that host's loopback. */
     private String request(String method, String path, String body) {
         String script = "exec 3<>/dev/tcp/$0/$1; printf '%s' \"$2\" >&3; cat <&3";
         String request = "%s %s HTTP/1.0\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"

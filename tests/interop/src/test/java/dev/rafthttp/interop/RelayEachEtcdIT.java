@@ -2,7 +2,7 @@ package dev.rafthttp.interop;
 
 import org.junit.jupiter.api.Tag;
 
-/** A relay beside each member. */
+/** Runs all scenarios with one relay per member. */
 @Tag("etcd")
 class RelayEachEtcdIT extends RelayInterop {
     RelayEachEtcdIT() {

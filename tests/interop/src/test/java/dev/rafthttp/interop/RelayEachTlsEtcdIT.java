@@ -5,8 +5,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A relay beside each member, with TLS from etcd to relay, from relay to relay, and from relay to etcd. Only the scenarios in which
- * connections are made or carry much are repeated with TLS: to the others it makes no difference.
+ * Runs scenarios with one relay per member and TLS on every hop. Covers only the scenarios that TLS affects: those that
+ * open connections or transfer large amounts of data.
  */
 @Tag("etcd")
 class RelayEachTlsEtcdIT extends CoreInterop {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A host for each member and a relay beside it. On every host the frontends are the same loopback URLs, where the relay
- * proxies the members of the other hosts.
+ * A topology in which each member has its own host and relay. Every host uses the same loopback frontend URLs, on which
+ * its relay proxies the remote members.
  */
 final class RelayEachTopology implements Topology {
     private static final String LOOPBACK = "127.0.0.1";
@@ -28,7 +28,7 @@ final class RelayEachTopology implements Topology {
     private final List<MemberUrls> founders = new ArrayList<>();
     private int frontends;
 
-    /** @param common options of each relay */
+    /** @param common additional options for every relay */
     RelayEachTopology(String token, Path folder, PeerCertificates certificates, String... common) {
         this.common = List.of(common);
         this.token = token;
@@ -73,9 +73,9 @@ final class RelayEachTopology implements Topology {
         relays.values().forEach(relay -> tell(relay, member, id));
         List<MemberUrls> all = new ArrayList<>(founders);
         all.add(member);
-        // A later member's ID is not made of its URL alone, so neither can the cluster's be derived.
+        // IDs of members added at run time cannot be derived from their URLs, so pass both IDs explicitly.
         startBeside(member, all, List.of("--member-ids=" + member.name() + "=" + id, "--cluster-id=" + clusterId));
-        // A member that joins asks the others for the cluster once, when it starts, and gives up if none responds.
+        // A joining member fetches the member list once at startup, and exits if no peer responds.
         relays.get(member.name()).awaitReady();
     }
 

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What comes on top when relays stand between the members: they drop nothing without need, and may be killed too. */
+/**
+ * Adds relay-specific scenarios: no message is dropped in a healthy cluster, and the cluster survives a relay crash.
+ */
 abstract class RelayInterop extends EtcdInterop {
     private static final Logger LOG = LoggerFactory.getLogger(RelayInterop.class);
 
@@ -23,8 +25,8 @@ abstract class RelayInterop extends EtcdInterop {
     }
 
     /**
-     * A member that campaigns before the others have started votes in vain, on a direct link too. By the time that all
-     * are healthy, that is over.
+     * Records the baseline drop counts. Vote requests sent before the other members start are dropped, as they would be
+     * without a relay.
      */
     @Override
     void clusterStarted() {
@@ -34,13 +36,13 @@ abstract class RelayInterop extends EtcdInterop {
         LOG.info("{}: dropped while the cluster formed: {}", form, droppedWhileForming);
     }
 
-    /** Comes after the scenarios in which nothing breaks. */
+    /** Must run before the first disruptive scenario. */
     @Test
     @Order(45)
     void shouldHandOnEveryMessageWhenNothingBreaks() {
         whenAtRest(status -> assertThat(status.flows()).isNotEmpty().allSatisfy(LargeInterop::assertBalanced));
         Map<String, Long> dropped = dropped();
-        // A process that gets no processor for a second counts as dead, and what was on its streams is lost.
+        // A process that is starved of CPU for a second times out, and its in-flight messages are lost.
         if (cluster.silentStreams() == silentWhileForming) {
             assertThat(dropped).isEqualTo(droppedWhileForming);
         }
@@ -70,7 +72,7 @@ abstract class RelayInterop extends EtcdInterop {
         }
     }
 
-    /** What all relays together have given up, by direction and type, where there is any. */
+    /** Returns the nonzero drop counts by direction and message type, summed over all relays. */
     private Map<String, Long> dropped() {
         Map<String, Long> dropped = new TreeMap<>();
         for (RelayStatus status : relayStatuses()) {

@@ -6,20 +6,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a relay says that it has seen.
+ * The message counters reported by a relay.
  *
- * @param undecodable posts and streams whose bytes were no messages
- * @param flows by direction and message type, as {@code FROM -> TO TYPE}
+ * @param undecodable the number of requests and streams that could not be decoded
+ * @param flows the counters by direction and message type, keyed by {@code FROM -> TO TYPE}
  */
 record RelayStatus(long undecodable, Map<String, Flow> flows) {
     /**
-     * The account of one message type in one direction.
+     * The counters for one message type in one direction.
      *
-     * @param dropped given up on purpose, for all reasons together
+     * @param dropped the number of dropped messages, summed over all reasons
      */
     record Flow(long in, long out, long dropped) {}
 
-    /** Reads {@code GET /v1/status}. */
+    /** Parses the response to {@code GET /v1/status}. */
     static RelayStatus of(JsonObject status) {
         Map<String, Flow> flows = new TreeMap<>();
         for (JsonElement each : status.getAsJsonArray("directions")) {

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Applies membership changes to etcd members behind relays that follow the membership. Member 1 is named a, and so on. */
+/**
+ * Applies membership changes to an etcd cluster with a {@link FollowingTopology}. Members 1, 2, 3 are named a, b, c.
+ */
 final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable {
     /** Otherwise etcd rejects changes while a member is down. */
     private static final String LENIENT = "--strict-reconfig-check=false";
@@ -18,7 +20,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
     private final EtcdCluster etcd;
     private final FollowingTopology topology;
 
-    /** Only the frontend and the target count. Both are loopback URLs, and so are valid on every host. */
+    /** Only the frontend and target URLs are used. Both are loopback URLs, so they are valid on every host. */
     private final Map<Integer, MemberUrls> addresses = new HashMap<>();
 
     private int writes;
@@ -41,7 +43,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
         return etcd.member(name(member));
     }
 
-    /** Returns the frontend and the target of an address. */
+    /** Returns the frontend and target URLs for an address number. */
     MemberUrls address(int address) {
         return addresses.computeIfAbsent(address, unused -> topology.place(name(1)));
     }

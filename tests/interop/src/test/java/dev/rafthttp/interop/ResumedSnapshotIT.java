@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A follower needs 300 MiB, over a link that is reset every 5 s and carries at most 100 MB in that time. */
+/** Sends a 300 MiB snapshot over a link that is reset every 5 s and carries at most 100 MB between resets. */
 @Tag("etcd")
 class ResumedSnapshotIT {
     private static final String APPLIED = "\"applied snapshot\"";
@@ -43,7 +43,7 @@ class ResumedSnapshotIT {
         }
         try (EtcdCluster direct = start(Topology.Form.DIRECT_ON_HOSTS)) {
             EtcdMember follower = leaveBehind(direct);
-            // Counted from the first failure, so that it has had at least as long.
+            // Start the clock at the first failure, so the direct cluster gets at least as much time.
             long[] end = {Long.MAX_VALUE};
             Duration waited = restartOnABadLink(direct, follower, () -> {
                 if (failed(direct) > 0) {
@@ -62,7 +62,7 @@ class ResumedSnapshotIT {
         return EtcdCluster.start(EtcdRelease.forTests(), form, folder.resolve(form.name()), "--snapshot-count=100");
     }
 
-    /** Kills a follower, and writes the data and then more than the 5,000 entries that a leader keeps. */
+    /** Kills a follower, then writes 300 MiB and more than the 5,000 entries that a leader retains. */
     private static EtcdMember leaveBehind(EtcdCluster cluster) {
         EtcdMember follower = cluster.followers().get(0);
         follower.process().kill();
@@ -74,7 +74,7 @@ class ResumedSnapshotIT {
         return follower;
     }
 
-    /** Returns how long it took until the condition held. */
+    /** Restarts the follower on a throttled, unstable link and returns the time until the condition holds. */
     private Duration restartOnABadLink(EtcdCluster cluster, EtcdMember follower, Callable<Boolean> end) {
         StringBuilder resets = new StringBuilder("while sleep 5; do");
         for (EtcdMember other : cluster.members()) {

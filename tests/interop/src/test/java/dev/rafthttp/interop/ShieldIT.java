@@ -19,16 +19,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one member sends can end the process of an etcd that reads it, and does not get past a relay. */
+/** Checks that a relay blocks malformed peer traffic that would crash etcd. */
 @Tag("etcd")
 class ShieldIT {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    /** An AppEntries frame of more entries than fit into any memory. */
+    /** An AppEntries frame with an entry count too large to allocate. */
     private static final byte[] ABSURD_COUNT =
             ByteBuffer.allocate(9).put((byte) 1).putLong(Long.MAX_VALUE).array();
 
-    /** A MsgApp frame of five bytes that are no message. */
+    /** A MsgApp frame with five bytes of invalid protobuf. */
     private static final byte[] NO_MESSAGE = ByteBuffer.allocate(14)
             .put((byte) 2)
             .putLong(5)
@@ -85,7 +85,7 @@ class ShieldIT {
         }
     }
 
-    /** A MsgApp that Java can decode, and whose term comes as bytes. */
+    /** Sends a MsgApp whose term field has the wrong wire type, which protobuf-java parses as an unknown field. */
     private void assertSurviveWrongWireType(EtcdCluster cluster, EtcdMember evil, MemberId from, String id)
             throws Exception {
         byte[] message = Message.newBuilder()
@@ -113,7 +113,7 @@ class ShieldIT {
         assertHealthy(cluster);
     }
 
-    /** A snapshot that announces a message of 1 TiB, asked for in each way that etcd would understand. */
+    /** Posts a snapshot that declares a 1 TiB message, using several spellings of the request line. */
     private void assertSurviveAbsurdSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
         URI frontend = cluster.member("a").urls().frontend();
         for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {
@@ -143,7 +143,7 @@ class ShieldIT {
 
     private static void assertHealthy(EtcdCluster cluster) {
         assertThat(others(cluster)).allMatch(each -> each.process().isAlive());
-        // If the member that was killed was the leader, the first write may come before the election.
+        // Retry, because an election may still be in progress if the killed member was the leader.
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThatCode(
                                 () -> cluster.etcdctl(cluster.member("a")).run("put", "key", "value"))

@@ -23,12 +23,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A member behind a sidecar among etcd's. The sidecar speaks etcd's dialect, and its node follows and votes. */
+/** Tests a Java follower that joins an etcd cluster through a sidecar using the etcd dialect. */
 @Tag("etcd")
 class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    /** Together more entries than the 5,000 that a leader keeps for a follower that is behind. */
+    /** The batches add up to more than the 5,000 entries that a leader retains for slow followers. */
     private static final int PORTIONS = 6;
 
     private static final int PORTION = 1_000;
@@ -42,7 +42,7 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
         return Optional.empty();
     }
 
-    /** The leader then forgets old entries soon. */
+    /** Makes the leader compact its log early. */
     @Override
     List<String> etcdOptions() {
         return List.of("--snapshot-count=100");
@@ -111,7 +111,7 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
         assertThat(complaints()).allMatch(ofTheBreak::hold);
     }
 
-    /** The revision of snapshot data, which etcd's own tool reads whole. */
+    /** Returns the revision of a snapshot file. etcd's tool reads the entire file, which also validates it. */
     private long revisionOf(Path snapshotData) {
         JsonObject status = JsonParser.parseString(Command.of(
                                 release.restorer(), "snapshot", "status", snapshotData.toString(), "--write-out=json")

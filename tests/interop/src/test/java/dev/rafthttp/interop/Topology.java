@@ -4,18 +4,18 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What stands between the members of a cluster, and where the members therefore are. */
+/** Assigns URLs to the members of a cluster and manages the relays between them. */
 interface Topology extends AutoCloseable {
-    /** The ways to wire a cluster. */
+    /** The available topologies. */
     enum Form {
-        /** Nothing between the members: the reference. */
+        /** Direct connections between members; the baseline. */
         DIRECT {
             @Override
             Topology open(String token, Path folder) {
                 return new DirectTopology();
             }
         },
-        /** The same, with each member on a host of its own. */
+        /** Direct connections, with each member in its own network namespace. */
         DIRECT_ON_HOSTS {
             @Override
             Topology open(String token, Path folder) {
@@ -35,7 +35,7 @@ interface Topology extends AutoCloseable {
                 };
             }
         },
-        /** The same, with all members on one host. */
+        /** Direct connections, with all members in one network namespace. */
         DIRECT_ON_ONE_HOST {
             @Override
             Topology open(String token, Path folder) {
@@ -57,21 +57,21 @@ interface Topology extends AutoCloseable {
                 };
             }
         },
-        /** One relay in front of all members, which only passes on. */
+        /** A single relay that only forwards messages. */
         PLAIN_RELAY {
             @Override
             Topology open(String token, Path folder) {
                 return new OneRelayTopology(token, folder, PeerCertificates.NONE);
             }
         },
-        /** The same, and the relay checks Raft's safety, as in all forms below. */
+        /** A single relay that also checks Raft safety. */
         ONE_RELAY {
             @Override
             Topology open(String token, Path folder) {
                 return new OneRelayTopology(token, folder, PeerCertificates.NONE, OneRelayTopology.CHECK_SAFETY);
             }
         },
-        /** The same, and the relay can make faults. */
+        /** Like {@link #ONE_RELAY}, with fault injection enabled. */
         ONE_RELAY_WITH_FAULTS {
             @Override
             Topology open(String token, Path folder) {
@@ -79,49 +79,49 @@ interface Topology extends AutoCloseable {
                         token, folder, PeerCertificates.NONE, OneRelayTopology.CHECK_SAFETY, "--enable-faults");
             }
         },
-        /** The same as with one relay, with TLS on both sides of the relay. */
+        /** Like {@link #ONE_RELAY}, with TLS on both sides of the relay. */
         ONE_RELAY_TLS {
             @Override
             Topology open(String token, Path folder) {
                 return new OneRelayTopology(token, folder, PeerCertificates.in(folder), OneRelayTopology.CHECK_SAFETY);
             }
         },
-        /** A relay beside each member, each pair on a host of its own. */
+        /** One relay per member, with each pair in its own network namespace. */
         RELAY_EACH {
             @Override
             Topology open(String token, Path folder) {
                 return new RelayEachTopology(token, folder, PeerCertificates.NONE);
             }
         },
-        /** The same with TLS everywhere between the members. */
+        /** One relay per member, with TLS on every hop. */
         RELAY_EACH_TLS {
             @Override
             Topology open(String token, Path folder) {
                 return new RelayEachTopology(token, folder, PeerCertificates.in(folder));
             }
         },
-        /** The same with compressed uplinks. */
+        /** Like {@link #RELAY_EACH_TLS}, with compressed uplinks. */
         RELAY_EACH_TLS_ZSTD {
             @Override
             Topology open(String token, Path folder) {
                 return new RelayEachTopology(token, folder, PeerCertificates.in(folder), "--peer-compression=zstd");
             }
         },
-        /** One relay, which is never told of a change. */
+        /** A single relay that discovers membership changes automatically. */
         FOLLOWING_RELAY {
             @Override
             Topology open(String token, Path folder) {
                 return new FollowingTopology(token, folder, false, PeerCertificates.NONE);
             }
         },
-        /** Such a relay beside each member. */
+        /** One relay per member, each discovering membership changes automatically. */
         FOLLOWING_RELAY_EACH {
             @Override
             Topology open(String token, Path folder) {
                 return new FollowingTopology(token, folder, true, PeerCertificates.NONE);
             }
         },
-        /** The same with TLS everywhere between the members. */
+        /** One relay per member, with TLS on every hop. */
         FOLLOWING_RELAY_EACH_TLS {
             @Override
             Topology open(String token, Path folder) {
@@ -129,39 +129,39 @@ interface Topology extends AutoCloseable {
             }
         };
 
-        /** @param token the cluster's, of which the member IDs are made */
+        /** @param token the initial cluster token, from which member IDs are derived */
         abstract Topology open(String token, Path folder);
     }
 
-    /** Says where a new member shall be; nothing is started yet. */
+    /** Allocates a host and URLs for a new member without starting any process. */
     MemberUrls place(String name);
 
-    /** The options that a member needs for its peers, besides their URLs. */
+    /** Returns additional peer flags for a member, such as TLS flags. */
     default List<String> options(MemberUrls member) {
         return List.of();
     }
 
-    /** Those of members and relays. */
+    /** Returns the certificates of the members and relays. */
     default PeerCertificates certificates() {
         return PeerCertificates.NONE;
     }
 
-    /** Another frontend for a member. */
+    /** Allocates a new frontend URL for a member. */
     MemberUrls move(MemberUrls member);
 
-    /** Starts what stands between these, the members a cluster begins with. */
+    /** Starts the relays for the initial members. */
     void start(List<MemberUrls> members);
 
-    /** Lets a member in that the running cluster has added. */
+    /** Adds a route to a member that was added to the running cluster. */
     void add(MemberUrls member, String id, String clusterId);
 
-    /** Moves a member's frontend to where {@code member} says. */
+    /** Updates the relays with a member's new frontend URL. */
     void update(MemberUrls member, String id);
 
-    /** Shuts a member out that the running cluster has removed. */
+    /** Removes the route to a member that was removed from the running cluster. */
     void remove(MemberUrls member, String id);
 
-    /** The relays, none if the members are wired directly. */
+    /** Returns the relays, or an empty list in a direct topology. */
     List<Relay> relays();
 
     @Override

@@ -22,10 +22,11 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Member c behind a single relay loses its URL to a new member, moves again, and is replaced.
+ * Checks message routing through a single relay while member c's URL is reused by a new member, c moves again, and c is
+ * replaced.
  *
- * <p>etcd neither checks nor logs the addressee of a post. So the test keeps posting a tracer for c to all URLs that c ever has: a
- * message of a past term, which the Raft that receives it logs and ignores.
+ * <p>etcd neither checks nor logs the recipient of a posted message. To detect misrouting, the test keeps posting a
+ * tracer for c to all of c's URLs. The tracer has a stale term, so the receiving member logs and ignores it.
  */
 @Tag("etcd")
 class UrlReuseIT {

@@ -28,29 +28,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Relays with each version of etcd, with each two consecutive versions, and during upgrades. {@code
- * -Detcd.clusters=REGEX} selects clusters by name. Writers, and clients whose history is checked, run throughout.
+ * Tests relays with every etcd version, with each pair of consecutive versions, and during upgrades, while recording a
+ * client history for a linearizability check. Use {@code -Detcd.clusters=REGEX} to select cases by name.
  */
 @Tag("etcd-versions")
 class VersionMatrixIT {
     private static final Logger LOG = LoggerFactory.getLogger(VersionMatrixIT.class);
     private static final Duration PATIENCE = Duration.ofSeconds(120);
 
-    /** More than a leader keeps for a follower that is behind. */
+    /** Exceeds the 5,000 entries that a leader retains for slow followers. */
     private static final int MANY = 6_000;
 
     private static final int MEGABYTES = 150;
 
     /**
-     * Members take snapshots from the first seconds on, as old ones have them. Without any, etcd 3.5 can take living members for
-     * removed ones when it begins again, and 3.6 then refuses them: see docs/design/compatibility.md.
+     * Forces early snapshots, as a long-running cluster would have. Without a snapshot, etcd 3.5 can mark live members
+     * as removed on restart, and 3.6 then rejects them. See docs/design/compatibility.md.
      */
     private static final String SNAPSHOTS = "--snapshot-count=100";
 
-    /** How often members compare their data. */
+    /** The interval of etcd's periodic corruption check. */
     private static final Duration CORRUPTION_CHECKS = Duration.ofSeconds(15);
 
-    /** With fewer completed operations, the verdict on a history would mean little. */
+    /** The minimum number of completed operations for a meaningful linearizability check. */
     private static final int ENOUGH_OPERATIONS = 500;
 
     private final AcknowledgedWrites written = new AcknowledgedWrites();
@@ -85,7 +85,7 @@ class VersionMatrixIT {
                     replace(cluster.member("c"), releases.get(1));
                 }
                 faults();
-                // Before a new member gets one: etcd then keeps its whole log for 30 seconds.
+                // Must run before a member is added, because etcd suspends compaction for 30 s after a snapshot.
                 snapshot();
                 changes();
                 leases();
@@ -121,7 +121,7 @@ class VersionMatrixIT {
 
     private void replace(EtcdMember member, EtcdRelease release) {
         member.process().process().destroy();
-        // etcd may wait for its clients' streams without end.
+        // etcd may wait indefinitely for client streams to close.
         if (!member.process().endsWithin(Duration.ofSeconds(10))) {
             member.process().kill();
         }
@@ -223,7 +223,10 @@ class VersionMatrixIT {
         step("the history is compacted, all members are defragmented, and each serves a serializable read");
     }
 
-    /** By etcd itself: the leader asks all others for their hashes at their peer URLs, and raises an alarm if one differs. */
+    /**
+     * Waits for etcd's corruption check, in which the leader fetches each member's hash from its peer URL and raises an
+     * alarm on a mismatch.
+     */
     private void compareData() {
         Instant since = Instant.now();
         String others = "\"number-of-peers-checked\":" + (cluster.members().size() - 1);
@@ -258,7 +261,7 @@ class VersionMatrixIT {
 
     private void upgrade() {
         try (WriteLoad load = load()) {
-            // Each member has taken several snapshots by then.
+            // Enough puts for each member to create several snapshots.
             ClusterScenarios.awaitPuts(load, 1_000);
             for (EtcdRelease release : releases.subList(1, releases.size())) {
                 replaceAll(load, release);
@@ -266,7 +269,7 @@ class VersionMatrixIT {
             step("all members go to each next version, one by one, while clients write");
             EtcdRelease newest = releases.get(releases.size() - 1);
             EtcdRelease before = releases.get(releases.size() - 2);
-            // When all have the newest version, the cluster follows within seconds.
+            // The cluster version is raised a few seconds after the last member is upgraded, so retry the downgrade.
             String target = "3." + before.minor();
             Etcdctl etcdctl = new Etcdctl(
                     newest,
@@ -278,7 +281,7 @@ class VersionMatrixIT {
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThatCode(() -> etcdctl.run("downgrade", "enable", target))
                             .doesNotThrowAnyException());
-            // Until then, the older version refuses the data.
+            // The older version rejects the data directory until its schema has been downgraded.
             await("data in the format of " + target)
                     .atMost(PATIENCE)
                     .until(() -> cluster.members().stream()

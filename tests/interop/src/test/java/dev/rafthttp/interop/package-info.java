@@ -1,4 +1,4 @@
-/** Real etcd members, and what they have to agree on with and without the relay between them. */
+/** Interoperability tests against real etcd members, with and without relays. */
 @NullMarked
 package dev.rafthttp.interop;
 

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Numbers the messages of one type, and notes how they arrive. Any thread. */
+/** Numbers the messages of one type and tracks their loss, order and latency. Thread-safe. */
 final class Flow {
     private static final long ORIGIN_NANOS = System.nanoTime();
 
@@ -14,7 +14,7 @@ final class Flow {
     private long highest;
     private long reordered;
 
-    /** Gives a message its number as the index, and the time as the commit index. */
+    /** Stores a sequence number in the message's index field and the send time in its commit field. */
     synchronized Message.Builder number(Message.Builder message) {
         return message.setIndex(++sent).setCommit(System.nanoTime() - ORIGIN_NANOS);
     }
@@ -31,17 +31,17 @@ final class Flow {
         return latencies.size();
     }
 
-    /** How many are lost, or still under way. */
+    /** Returns the number of messages that are lost or still in flight. */
     synchronized long missing() {
         return sent - received();
     }
 
-    /** How many came twice, or after a later one. */
+    /** Returns the number of duplicate or out-of-order messages. */
     synchronized long reordered() {
         return reordered;
     }
 
-    /** A quantile of the time from sending to arrival. */
+    /** Returns a quantile of the one-way latency. */
     synchronized double latencyMillis(double quantile) {
         Collections.sort(latencies);
         return latencies.isEmpty() ? Double.NaN : latencies.get((int) (quantile * (latencies.size() - 1))) / 1e6;

@@ -43,9 +43,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A leader and a follower in this JVM. The leader sends heartbeats and MsgApp, and the follower responds to the heartbeats. Any thread. */
+/**
+ * An in-process leader and follower. The leader sends heartbeats and MsgApp messages, and the follower responds to the
+ * heartbeats. Thread-safe.
+ */
 final class Pair implements AutoCloseable {
-    /** Long enough to be found in a log line. */
+    /** IDs are long enough to be matched unambiguously in log lines. */
     private static final AtomicLong IDS = new AtomicLong(0xabcd000);
 
     private static final int TICKS_PER_SECOND = 100;
@@ -55,10 +58,10 @@ final class Pair implements AutoCloseable {
     private static final ByteString SMALL = ByteString.copyFrom(new byte[100]);
 
     /**
-     * What the leader sends beside 10 heartbeats per second.
+     * The traffic that the leader sends in addition to 10 heartbeats per second.
      *
-     * @param data of a MsgApp
-     * @param largeData of one MsgApp in every 10 s
+     * @param data the payload of a regular MsgApp
+     * @param largeData the payload of one MsgApp every 10 s
      */
     record Load(int appsPerSecond, ByteString data, ByteString largeData) {
         Load(int appsPerSecond, int bytes, int largeBytes) {
@@ -70,14 +73,14 @@ final class Pair implements AutoCloseable {
     final Flow responses = new Flow();
     final Flow apps = new Flow();
 
-    /** Counts of both members, since their streams were attached. */
+    /** Event counts for both members since their streams were attached. */
     final AtomicInteger unreachable = new AtomicInteger();
 
     final AtomicInteger slow = new AtomicInteger();
     final AtomicInteger cuts = new AtomicInteger();
     final AtomicInteger snapshotRetries = new AtomicInteger();
 
-    /** When the leader is next told that the follower is unreachable. */
+    /** Completes with the time at which the follower is next reported unreachable. */
     private volatile CompletableFuture<Long> reportNanos = new CompletableFuture<>();
 
     private final MemberId leaderId = new MemberId(IDS.incrementAndGet());
@@ -87,7 +90,7 @@ final class Pair implements AutoCloseable {
     private final JettyRaftTransport follower;
     private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
 
-    /** Starts both members. They do not know each other yet. */
+    /** Starts both members. Call {@link #connect} to add them as peers. */
     Pair(Dialect dialect, URI leaderListens, URI followerListens, Path folder) {
         this(leaderListens, followerListens, folder, builder -> builder.peerDialect(dialect));
     }
@@ -157,13 +160,13 @@ final class Pair implements AutoCloseable {
         }
     }
 
-    /** Tells each member where it reaches the other. */
+    /** Adds each member as a peer of the other, at the given URLs. */
     void connect(URI leaderUrl, URI followerUrl) {
         leader.addPeer(followerId, List.of(followerUrl));
         follower.addPeer(leaderId, List.of(leaderUrl));
     }
 
-    /** Waits for all four streams, and begins to count. One member may have dialled before the other knew it. */
+    /** Waits for all four streams, then resets the counters to discard dials made before both peers were added. */
     void awaitAttached() {
         await("the streams of " + this)
                 .atMost(Duration.ofMinutes(1))
@@ -177,7 +180,7 @@ final class Pair implements AutoCloseable {
                 .flatMap(lanes -> Stream.of(lanes.get(Lane.MSGAPP), lanes.get(Lane.MESSAGE)));
     }
 
-    /** How the four streams go: {@code streams}, {@code batches}, or both. */
+    /** Returns the transfer mode of the four streams: {@code streams}, {@code batches} or {@code batches+streams}. */
     String mode() {
         return streams()
                 .map(lane -> lane.batched() ? "batches" : "streams")
@@ -186,23 +189,23 @@ final class Pair implements AutoCloseable {
                 .collect(Collectors.joining("+"));
     }
 
-    /** The median that the leader has measured on the message stream. */
+    /** Returns the median round-trip time that the leader measured on the message stream. */
     double roundTripMillis() {
         return Objects.requireNonNull(leader.status().peers().get(0).lanes().get(Lane.MESSAGE))
                         .roundTripP50Nanos()
                 / 1e6;
     }
 
-    /** Whether a log line names one of the members. */
+    /** Returns whether a log line mentions either member. */
     boolean isNamedIn(String line) {
         return line.contains(leaderId.toString()) || line.contains(followerId.toString());
     }
 
-    /** Sends at a fixed rate, whatever arrives. The result is completed after the last message. */
+    /** Sends open-loop traffic at a fixed rate. The returned future completes after the last message is sent. */
     CompletableFuture<Void> send(Load load, Duration duration) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         AtomicLong ticks = new AtomicLong();
-        // Not all pairs send their large messages at the same moment.
+        // Stagger the large messages of different pairs.
         long phase = leaderId.value() * 37 % TICKS_PER_LARGE;
         Future<?> ticking = clock.scheduleAtFixedRate(
                 () -> {
@@ -231,7 +234,7 @@ final class Pair implements AutoCloseable {
         }
     }
 
-    /** MsgApp of 100 bytes per second, if the leader sends as fast as they arrive. */
+    /** Measures the peak throughput of 100-byte MsgApp messages, in messages per second. */
     long peakRate(Duration duration) {
         long before = apps.received();
         long lost = apps.missing();
@@ -254,13 +257,13 @@ final class Pair implements AutoCloseable {
                 Envelope.of(snapshot()), SnapshotSource.of(new ByteArrayInputStream(new byte[bytes]), bytes));
     }
 
-    /** @param bytesPerSecond 0 for no limit */
+    /** @param bytesPerSecond the rate limit, or 0 for no limit */
     CompletionStage<Void> sendSnapshot(Path data, long bytesPerSecond) {
         leader.setSnapshotRate(bytesPerSecond);
         return leader.sendSnapshot(Envelope.of(snapshot()), SnapshotSource.of(data));
     }
 
-    /** Where the follower keeps the snapshot data. */
+    /** Returns the path of the snapshot data that the follower stored. */
     Path storedSnapshot() {
         return followerStore.path(new Key(0, 1, 1));
     }
@@ -272,7 +275,7 @@ final class Pair implements AutoCloseable {
                 .build();
     }
 
-    /** Completed with {@link System#nanoTime} when the leader is next told that the follower is unreachable. */
+    /** Returns a future that completes with {@link System#nanoTime} when the follower is next reported unreachable. */
     CompletableFuture<Long> nextReport() {
         CompletableFuture<Long> next = new CompletableFuture<>();
         reportNanos = next;

@@ -30,14 +30,14 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 
-/** Two members with a real proxy before each. The cases of a test run at the same time, and each prints a line. */
+/** Tests pairs of members behind real reverse proxies. The cases of a test run concurrently and print one row each. */
 class ProxiesIT {
     private static final Load LOAD = new Load(300, 100, 4 << 20);
     private static final int MAX_WARNINGS = 10;
     private static final String TRUST_STORE = "javax.net.ssl.trustStore";
     private static final String PASSWORD = "public";
 
-    /** With the logs of the proxies. */
+    /** Contains the proxy logs, so it is kept on failure. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private static Path folder;
 
@@ -107,7 +107,7 @@ class ProxiesIT {
         cases.add(new Case("direct", new Pair(Dialect.PUSH, leader, follower, folder), leader, follower));
         addAll(Configuration.DEFAULT);
 
-        // Always longer than the 60 s after which nginx and Traefik end a request by default.
+        // Always exceed the default 60 s request timeout of nginx and Traefik.
         run(LOAD, Soak.of(Duration.ofSeconds(85)).plusSeconds(65));
 
         assertNothingLost();
@@ -135,7 +135,7 @@ class ProxiesIT {
         });
     }
 
-    /** Beside 26 members the compiler gets no time, and without it AES is too slow for their load. */
+    /** Warms up the JIT. With 26 members running, the compiler is starved of CPU and AES is too slow for the load. */
     private void warmUp() throws IOException {
         if (isWarm) {
             return;
@@ -197,7 +197,7 @@ class ProxiesIT {
                         assertThat(each.pair.reordered()).as("reordered").isZero());
     }
 
-    /** A warning that names no member counts for every case. */
+    /** Returns the warnings for a case, including those that mention no member. */
     private List<String> warnings(Case of) {
         return log.warnings().stream()
                 .filter(line ->
@@ -226,7 +226,7 @@ class ProxiesIT {
         }
     }
 
-    /** One after the other, after a run for the compiler. */
+    /** Measures the cases sequentially, after one warm-up run. */
     private void printPeakRates() {
         Duration duration = Duration.ofSeconds(2);
         cases.get(0).pair.peakRate(duration);

@@ -30,7 +30,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Large snapshots through real proxies, with a rate limit, and across a WAN. Each test prints its figures. */
+/**
+ * Sends large snapshots through real proxies, with a rate limit, and across an emulated WAN, and prints the results.
+ */
 @Tag("network")
 class SnapshotsIT {
     private static final int MB = 1_000_000;
@@ -64,7 +66,7 @@ class SnapshotsIT {
         for (Map.Entry<Program, Pair> each : pairs.entrySet()) {
             report(each.getKey() + ", no limit", each.getValue(), data, send(each.getValue(), data, 0));
         }
-        // 67 s: longer than Traefik lets a request last.
+        // At 3 MB/s the transfer takes 67 s, which exceeds Traefik's request timeout.
         Map<Program, CompletableFuture<Duration>> paced = new EnumMap<>(Program.class);
         pairs.forEach((program, pair) -> paced.put(program, send(pair, data, 3 * MB)));
         for (Map.Entry<Program, Pair> each : pairs.entrySet()) {
@@ -122,7 +124,7 @@ class SnapshotsIT {
                 .toCompletableFuture();
     }
 
-    /** Waits for a snapshot, compares and deletes what the follower has stored, and returns the rate in MB/s. */
+    /** Waits for the transfer, verifies and deletes the stored snapshot, and returns the rate in MB/s. */
     private static double report(String name, Pair pair, Path data, CompletableFuture<Duration> sent)
             throws IOException {
         assertThat(sent).as(name).succeedsWithin(Duration.ofMinutes(5));

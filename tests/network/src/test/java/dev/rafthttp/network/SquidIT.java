@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 
-/** Two members that reach each other through Squid, which needs credentials and allows only their ports. */
+/** Tests two members that connect through Squid, which requires credentials and allows only their ports. */
 @Tag("network")
 class SquidIT {
     private static final String PASSWORD = "s3cr@t+/";
@@ -37,7 +37,7 @@ class SquidIT {
     private static final URI LEADER = FreeUrls.next();
     private static final URI FOLLOWER = FreeUrls.next();
 
-    /** Allowed, but nobody listens. */
+    /** A port that Squid allows but that has no listener. */
     private static final URI DOWN = FreeUrls.next();
 
     @TempDir
@@ -49,7 +49,7 @@ class SquidIT {
 
     @BeforeAll
     static void startSquid() throws IOException {
-        // When root starts Squid, its helpers run as another user.
+        // When started as root, Squid runs its helpers as another user.
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         Path passwords = Files.writeString(
                 directory.resolve("passwords"),
@@ -84,7 +84,7 @@ class SquidIT {
 
     @AfterAll
     static void stopSquid() {
-        // SIGTERM first, or Squid leaves its shared memory behind.
+        // Send SIGTERM first so that Squid releases its shared memory.
         squid.process().destroy();
         if (!squid.endsWithin(Duration.ofSeconds(10))) {
             squid.kill();

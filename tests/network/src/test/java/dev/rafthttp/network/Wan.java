@@ -16,14 +16,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A link of the program in {@code tests/network/wan}, with a pair of members in each dialect across it. */
+/** A WAN link emulated by {@code tests/network/wan}, with one pair of members per dialect. */
 final class Wan implements AutoCloseable {
     private static final Pattern AVERAGE = Pattern.compile(" = [\\d.]+/([\\d.]+)/");
 
-    /** In the range of RFC 2544, for benchmarks. From anywhere, since other builds do the same. */
+    /** The next subnet in the RFC 2544 benchmark range. Starts at a random value to avoid concurrent builds. */
     private static final AtomicInteger NETWORKS = new AtomicInteger(new SecureRandom().nextInt(256));
 
-    /** @param mbit the rate in each direction, behind a queue of 2 s */
+    /** @param mbit the bandwidth in each direction, in Mbit/s; packets queue for up to 2 s */
     record Link(int rttMillis, int lossPercent, int mbit) {}
 
     final Link link;
@@ -70,7 +70,7 @@ final class Wan implements AutoCloseable {
         return List.of(push, etcd);
     }
 
-    /** The average of 10 pings, in milliseconds. */
+    /** Returns the average round-trip time of 10 pings, in milliseconds. */
     double ping() {
         String output = Command.of("ping", "-q", "-c", 10, "-w", 30, "-i", "0.3", network + ".130")
                 .env("LC_ALL", "C")
@@ -81,7 +81,7 @@ final class Wan implements AutoCloseable {
         return Double.parseDouble(average.group(1));
     }
 
-    /** No packet passes any more, as when the other machine has stopped. Returns {@link System#nanoTime}. */
+    /** Stops forwarding packets to simulate a dead host, and returns the {@link System#nanoTime} of the stop. */
     long stop() {
         long before = System.nanoTime();
         process.suspend();

@@ -24,19 +24,22 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both dialects across links that delay, lose and queue IP packets. All links run at the same time, and each prints a line. */
+/**
+ * Tests both dialects across links that delay, drop and queue IP packets. The links run concurrently and print one row
+ * each.
+ */
 @Tag("network")
 class WanIT {
     private static final Duration IDLE = Duration.ofSeconds(20);
     private static final Duration LOADED = Soak.of(Duration.ofMinutes(2));
     private static final Load QUIET = new Load(20, 100, 100);
 
-    /** Each dialect alone sends 2.6 Mbit/s. */
+    /** Generates 2.6 Mbit/s per dialect. */
     private static final Load BULK = new Load(20, 16 << 10, 16 << 10);
 
     private static final Link SATURATED = new Link(80, 0, 4);
 
-    /** For a busy machine. */
+    /** Allowance for scheduling delays on a busy machine. */
     private static final long SLACK_MILLIS = 2_000;
 
     @TempDir
@@ -45,7 +48,7 @@ class WanIT {
     private final List<Wan> wans = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** In milliseconds. */
+    /** Round-trip times in milliseconds, as measured by the transport and by ping. */
     private record RoundTrip(double measured, double ping) {
         @Override
         public String toString() {
@@ -53,7 +56,7 @@ class WanIT {
         }
     }
 
-    /** Of one dialect. */
+    /** The results for one dialect. */
     private record Counts(int cuts, int unreachable, int slow, long heartbeats, long heartbeatP99Millis) {
         Counts(Pair pair) {
             this(
@@ -65,7 +68,7 @@ class WanIT {
         }
     }
 
-    /** @param reportMillis how long after its stop the peer was reported, in the push dialect and in etcd's */
+    /** @param reportMillis the time to report the stopped peer as unreachable, for the push and etcd dialects */
     private record Result(
             Link link, RoundTrip idle, RoundTrip loaded, Counts push, Counts etcd, List<Long> reportMillis) {}
 
@@ -86,13 +89,13 @@ class WanIT {
         }
         wans.add(new Wan(program, SATURATED, folder));
 
-        // Otherwise all members would wait for the same classes to be loaded, and their first dials would time out.
+        // Connect one link first. Otherwise all members block on class loading and their first dials time out.
         wans.get(0).connect();
         wans.get(0).pairs().forEach(Pair::awaitAttached);
 
         List<Result> results;
         int slowOnLoopback;
-        // A busy machine makes every peer slow. This pair shows that first, because it has half the default limit.
+        // A busy machine makes every peer slow. The control pair detects this first, with half the default threshold.
         URI leader = FreeUrls.next();
         URI follower = FreeUrls.next();
         try (Pair control = new Pair(leader, follower, folder, builder -> builder.slowDelay(Duration.ofMillis(20)))) {
@@ -129,7 +132,7 @@ class WanIT {
         wan.pairs().forEach(Pair::awaitAttached);
         RoundTrip idle = roundTripAfter(IDLE, wan);
 
-        // The load goes on until the peer has stopped.
+        // Keep sending until after the link is stopped.
         for (Pair pair : wan.pairs()) {
             var unused = pair.send(wan.link.equals(SATURATED) ? BULK : QUIET, LOADED.plusMinutes(2));
         }

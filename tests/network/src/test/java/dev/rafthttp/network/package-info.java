@@ -1,4 +1,4 @@
-/** Members behind real proxies, and across a WAN at packet level. */
+/** Network tests with real proxies and packet-level WAN emulation. */
 @NullMarked
 package dev.rafthttp.network;
 

@@ -19,11 +19,11 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 
-/** A follower with a transport of its own, in etcd's dialect, mounted on a server of its own. */
+/** A follower with an embedded transport that uses the etcd dialect and is mounted on a separate Jetty server. */
 public final class EmbeddedFollower extends FollowerMember {
     /**
-     * etcd listens before it responds; on a busy machine more than a second before. A dial that is given up meanwhile is in
-     * etcd's log as a broken stream or a rejected connection, and tests look for those.
+     * On a busy machine, etcd can listen for over a second before it responds. A dial that times out in that window
+     * appears in etcd's log as a broken stream or a rejected connection, which would fail the tests.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -31,10 +31,10 @@ public final class EmbeddedFollower extends FollowerMember {
     private final Server server = new Server();
 
     /**
-     * Makes it; nothing runs before {@link #start}.
+     * Creates the follower. Call {@link #start} to start it.
      *
-     * @param version the etcd version to pass for
-     * @param tls the files of peer TLS, if the URLs are https; empty: none
+     * @param version the etcd version to report to peers
+     * @param tls the peer TLS files, or empty for plain HTTP
      */
     public EmbeddedFollower(String name, Founders founders, ServerVersion version, Optional<PeerTls> tls) {
         super(founders.id(name));
@@ -59,7 +59,7 @@ public final class EmbeddedFollower extends FollowerMember {
         server.setHandler(servlets());
     }
 
-    /** A server that is not the transport's has TLS of its own. */
+    /** The transport does not configure TLS on a server that it does not own. */
     private static SslContextFactory.Server context(PeerTls files) {
         SslContextFactory.Server context = new SslContextFactory.Server();
         try {

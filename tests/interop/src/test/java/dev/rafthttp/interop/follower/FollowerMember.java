@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A follower in the place of an etcd member. Subclasses carry its messages. */
+/** A Raft follower that stands in for an etcd member. Subclasses provide the transport. */
 public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
     private final SimulatedPeer follower;
@@ -30,65 +30,65 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
         follower = new SimulatedPeer(id.value(), store::apply);
     }
 
-    /** Begins to take messages. When this returns, its peers can reach it. */
+    /** Starts receiving messages. Peers can reach the member once this method returns. */
     public abstract void start();
 
-    /** Sends a message to the member in its {@code to} field, or drops it. */
+    /** Sends a message to the member in its {@code to} field. The message may be dropped. */
     abstract void send(Message message);
 
-    /** Takes the data that came with a snapshot, before the follower takes the snapshot. */
+    /** Consumes a snapshot's data. Called before the follower processes the snapshot message. */
     abstract void takeSnapshotData(Message snapshot);
 
     public MemberId id() {
         return id;
     }
 
-    /** Asks the leader to put a key, as a member does for its clients. */
+    /** Forwards a put proposal to the leader. */
     public void propose(String key, String value) {
         send(follower.toLeader(MessageType.MsgProp, PutStore.put(key, value)));
     }
 
-    /** Asks the leader up to which index a read must be applied. {@link #readIndex} has the response. */
+    /** Requests a read index from the leader. The result is available from {@link #readIndex}. */
     public void askForReadIndex() {
         send(follower.toLeader(MessageType.MsgReadIndex, PutStore.put("read", "1")));
     }
 
-    /** The last response to {@link #askForReadIndex}; 0 before the first. */
+    /** Returns the latest response to {@link #askForReadIndex}, or 0 if there is none. */
     public long readIndex() {
         return follower.readIndex();
     }
 
-    /** The types of all messages that it has taken. */
+    /** Returns the types of all messages received. */
     public Set<MessageType> taken() {
         return Set.copyOf(taken);
     }
 
-    /** The keys and values of all puts that are committed, as far as this member knows, since the last snapshot. */
+    /** Returns the keys and values of the puts applied since the last snapshot. */
     public Map<String, String> puts() {
         return store.puts();
     }
 
-    /** Who leads, as far as this member knows, as etcd prints IDs; 0 if nobody. */
+    /** Returns the current leader's ID in hexadecimal, or "0" if the leader is unknown. */
     public String leader() {
         return Long.toHexString(follower.leader());
     }
 
-    /** Up to which index entries are committed, as far as this member knows. */
+    /** Returns this member's commit index. */
     public long committed() {
         return follower.committed();
     }
 
-    /** How many entries it has acknowledged. */
+    /** Returns the number of entries acknowledged. */
     public int acknowledged() {
         return follower.acknowledged();
     }
 
-    /** What said that it has been removed. */
+    /** Returns the removal notifications received. */
     public List<RemovedMemberException> removals() {
         return List.copyOf(removals);
     }
 
-    /** Why it failed to take messages; the transport then gives up the stream, and the member is without a response. */
+    /** Returns the exceptions thrown while processing messages. Each one causes the transport to close a stream. */
     public List<RuntimeException> failures() {
         return List.copyOf(failures);
     }
@@ -117,7 +117,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
 
     @Override
     public void reportUnreachable(MemberId member) {
-        // A follower has nothing to send again.
+        // A follower never retransmits.
     }
 
     @Override
@@ -130,7 +130,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
         removals.add(cause);
     }
 
-    /** What it knows, for a test that fails. */
+    /** Describes the follower's Raft state for failure messages. */
     @Override
     public String toString() {
         return follower.toString();

@@ -10,9 +10,9 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The members that found a cluster.
+ * The initial members of a cluster.
  *
- * @param urls the peer URL of each, by its name
+ * @param urls the peer URLs by member name
  */
 public record Founders(Map<String, URI> urls, String token) {
 
@@ -28,7 +28,7 @@ public record Founders(Map<String, URI> urls, String token) {
         return ClusterIdentity.clusterId(urls.keySet().stream().map(this::id).toList());
     }
 
-    /** The options that name them to etcd and to a sidecar. */
+    /** Returns the {@code --initial-cluster*} options for etcd or a sidecar. */
     public List<String> options() {
         return List.of(
                 urls.entrySet().stream()

@@ -8,7 +8,7 @@ import dev.rafthttp.raftpb.EntryType;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The keys that committed entries put: as much of etcd's state machine as tells whether entries arrived whole. Any thread. */
+/** A minimal etcd state machine that applies only puts, to verify that entries arrive intact. Thread-safe. */
 final class PutStore {
     // WIRE: InternalRaftRequest{ID = 1, put = 4}, PutRequest{key = 1, value = 2}.
     private static final int ID = 1;
@@ -18,13 +18,13 @@ final class PutStore {
 
     private final Map<String, String> puts = new ConcurrentHashMap<>();
 
-    /** What an entry has that puts a key. */
+    /** Encodes a put request as entry data. */
     static ByteString put(String key, String value) {
         ByteString put = fields(KEY, ByteString.copyFromUtf8(key))
                 .addField(VALUE, bytes(ByteString.copyFromUtf8(value)))
                 .build()
                 .toByteString();
-        // The member that responds to a client finds it by the ID. Without any, etcd looks for one in a header.
+        // etcd matches responses to clients by request ID, and falls back to the request header if the ID is 0.
         return fields(PUT, put)
                 .addField(ID, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build()
@@ -50,9 +50,8 @@ final class PutStore {
                 puts.put(text(fields, KEY), text(fields, VALUE));
             }
         } catch (InvalidProtocolBufferException ofVersion2) {
-            // etcd 3.4 publishes its members and the cluster's version by requests of its API 2, which it tells apart
-            // by
-            // this alone. They put no key.
+            // etcd 3.4 publishes member attributes and the cluster version as v2 API requests, which it also recognizes
+            // by this parse failure. They contain no puts.
         }
     }
 

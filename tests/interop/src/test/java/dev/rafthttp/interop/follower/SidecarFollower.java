@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 
-/** A follower behind a sidecar, which is another process. */
+/** A follower that communicates through a sidecar process. */
 public final class SidecarFollower extends FollowerMember {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
@@ -22,10 +22,10 @@ public final class SidecarFollower extends FollowerMember {
     private final Path snapshotData;
 
     /**
-     * Makes it; nothing runs before {@link #start}.
+     * Creates the follower. Call {@link #start} to start it.
      *
-     * @param sidecar the address at which the sidecar listens for its node
-     * @param snapshotData the file for the data of the newest snapshot
+     * @param sidecar the URL of the sidecar's node API
+     * @param snapshotData the file in which to store the latest snapshot's data
      */
     public SidecarFollower(String name, Founders founders, URI sidecar, Path snapshotData) {
         super(founders.id(name));

@@ -1,4 +1,4 @@
-/** A Raft follower in Java, for a place in a cluster of etcd members. */
+/** A Java Raft follower that can join an etcd cluster. */
 @NullMarked
 package dev.rafthttp.interop.follower;
 
