@@ -11,7 +11,7 @@ DIR, SEED, WANTED_PODS = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 R = random.Random(SEED)
 TOKEN = open(f"{DIR}/token").read().strip()
 TLS = ssl._create_unverified_context()
-ENDED = threading.Event()
+STOPPED = threading.Event()
 LOG = open(f"{DIR}/requests.csv", "w", buffering=1)
 COUNTS = collections.Counter()
 LOCAL = threading.local()
@@ -27,7 +27,7 @@ def hexa(n): return "%0*x" % (n, R.getrandbits(4 * n))
 def word(): return R.choice(WORDS)
 def version(): return f"v{R.randint(0, 9)}.{R.randint(0, 40)}.{R.randint(0, 20)}"
 def now(micro=False): return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S" + (".%fZ" if micro else "Z"))
-def noise(n): return base64.b64encode(R.randbytes(n)).decode()
+def random_base64(n): return base64.b64encode(R.randbytes(n)).decode()
 def connect(): return http.client.HTTPSConnection("127.0.0.1", 45443, context=TLS, timeout=70)
 def thread(f, *a): threading.Thread(target=f, args=a, daemon=True).start()
 
@@ -35,7 +35,7 @@ def thread(f, *a): threading.Thread(target=f, args=a, daemon=True).start()
 def call(method, path, body=None, kind="application/json", agent="kubectl-create", tries=4):
     """Sends a request and logs each attempt. Retries server errors, as real clients do."""
     for _ in range(tries):
-        began = time.time()
+        started = time.time()
         try:
             c = LOCAL.c = getattr(LOCAL, "c", None) or connect()
             c.request(method, path, body and json.dumps(body), {"Authorization": "Bearer " + TOKEN, "Content-Type": kind, "User-Agent": agent})
@@ -43,8 +43,8 @@ def call(method, path, body=None, kind="application/json", agent="kubectl-create
             status, text = r.status, r.read()
         except (OSError, http.client.HTTPException) as e:
             LOCAL.c, status, text = None, 0, json.dumps({"message": repr(e)})
-        why = json.loads(text).get("message", "")[:140].replace(",", ";") if not 200 <= status < 300 and text[:1] in (b"{", "{") else ""
-        LOG.write(f"{began:.3f},{time.time() - began:.3f},{agent},{method},{status},{why}\n")
+        reason = json.loads(text).get("message", "")[:140].replace(",", ";") if not 200 <= status < 300 and text[:1] in (b"{", "{") else ""
+        LOG.write(f"{started:.3f},{time.time() - started:.3f},{agent},{method},{status},{reason}\n")
         COUNTS[f"status {status}"] += 1
         if 200 <= status < 300:
             return json.loads(text)
@@ -56,7 +56,7 @@ def call(method, path, body=None, kind="application/json", agent="kubectl-create
 def watch(name, path, handle):
     """Watches a collection, counting disconnects, errors and resource version regressions."""
     rv = 0
-    while not ENDED.is_set():
+    while not STOPPED.is_set():
         try:
             c = connect()
             c.timeout = None
@@ -74,8 +74,8 @@ def watch(name, path, handle):
                 handle(e["type"], e["object"])
         except (OSError, http.client.HTTPException):
             pass
-        COUNTS[f"watch {name} breaks"] += 1
-        print(now(), "watch broke:", name, flush=True)
+        COUNTS[f"watch {name} disconnects"] += 1
+        print(now(), "watch disconnected:", name, flush=True)
         time.sleep(1)
 
 
@@ -172,7 +172,7 @@ def step(uid, stage):
         return
     pod, (number, host) = p["pod"], NODES[p["pod"]["spec"]["nodeName"]]
     path = "/api/v1/namespaces/{namespace}/pods/{name}".format(**pod["metadata"])
-    ready, over = stage == "ready", stage == "end"
+    ready, terminated = stage == "ready", stage == "end"
     statuses = []
     for c in pod["spec"]["containers"]:
         s = {"name": c["name"], "image": c["image"], "imageID": "", "ready": ready, "restartCount": 0, "started": stage in ("run", "ready"),
@@ -183,7 +183,7 @@ def step(uid, stage):
             s.update(containerID=cid, imageID=c["image"].split(":")[0] + "@sha256:" + DIGEST[c["image"]][0])
             began = p.setdefault("began", now())
             s["state"] = {"waiting": None, "running": None, "terminated": {"exitCode": 0, "reason": "Completed", "containerID": cid, "startedAt": began,
-                                                                           "finishedAt": now()}} if over else {"waiting": None, "running": {"startedAt": began}}
+                                                                           "finishedAt": now()}} if terminated else {"waiting": None, "running": {"startedAt": began}}
         if stage == "run":
             event(pod, c, "Pulled", f'Successfully pulled image "{c["image"]}" in {R.uniform(.2, 20):.3f}s. Image size: {DIGEST[c["image"]][1]} bytes.'
                   if R.random() < .4 else f'Container image "{c["image"]}" already present on machine')
@@ -192,10 +192,10 @@ def step(uid, stage):
         if stage == "end":
             event(pod, c, "Killing", "Stopping container " + c["name"])
         statuses.append(s)
-    status = {"phase": "Pending" if stage == "create" else "Succeeded" if over else "Running", "hostIP": host, "hostIPs": [{"ip": host}],
+    status = {"phase": "Pending" if stage == "create" else "Succeeded" if terminated else "Running", "hostIP": host, "hostIPs": [{"ip": host}],
               "startTime": p.setdefault("start", now()), "containerStatuses": statuses,
               "conditions": [{"type": t, "status": str(ok), "lastTransitionTime": now() if "Ready" in t else p["start"],
-                              "reason": None if ok else "PodCompleted" if over else "ContainersNotReady"}
+                              "reason": None if ok else "PodCompleted" if terminated else "ContainersNotReady"}
                              for t, ok in (("PodReadyToStartContainers", stage in ("run", "ready")), ("Initialized", True), ("Ready", ready), ("ContainersReady", ready))]}
     if stage != "create":
         ip = p.setdefault("ip", f"10.244.{number}.{R.randint(2, 254)}")
@@ -203,9 +203,9 @@ def step(uid, stage):
     call("PATCH", path + "/status", {"status": status}, STRATEGIC, "kubelet")
     if stage == "end":
         call("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}, agent="kubelet")
-    following = {"create": "run", "run": "ready"}.get(stage)
-    if following:
-        later(R.uniform(1, 6), step, uid, following)
+    next_stage = {"create": "run", "run": "ready"}.get(stage)
+    if next_stage:
+        later(R.uniform(1, 6), step, uid, next_stage)
 
 
 def pod_changed(kind, pod):
@@ -247,7 +247,7 @@ def template(app):
                      "volumes": [{"name": "config", "configMap": {"name": app}}, {"name": "scratch", "emptyDir": {}}]}}
 
 
-def applied(kind, api, ns, name, **rest):
+def apply(kind, api, ns, name, **rest):
     """Creates an object like `kubectl apply`, including the last-applied-configuration annotation."""
     o = {"apiVersion": api, "kind": kind, "metadata": {"name": name, "namespace": ns}, **rest}
     o["metadata"]["annotations"] = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps(o, separators=(",", ":"))}
@@ -255,28 +255,28 @@ def applied(kind, api, ns, name, **rest):
 
 
 def settings(): return {f"{word()}.yaml": "".join(f"{word()}:\n  {word()}_{word()}: {R.choice((R.randint(0, 99999), word(), hexa(12)))}\n" for _ in range(R.randint(5, 120)))}
-def secret(ns, name): call("POST", f"/api/v1/namespaces/{ns}/secrets", {"metadata": {"name": name}, "data": {"blob": noise(R.choice((32, 64, 1200, 3000, 6000)))}})
+def secret(ns, name): call("POST", f"/api/v1/namespaces/{ns}/secrets", {"metadata": {"name": name}, "data": {"blob": random_base64(R.choice((32, 64, 1200, 3000, 6000)))}})
 def results(): return [{"name": f"{word()}-{word()}", "id": str(uuid.UUID(hexa(32))), "state": R.choice(("Synced", "Running", "Failed", "Healthy")),
                         "seconds": round(R.expovariate(.1), 3), "at": now()} for _ in range(R.randint(2, 30))]
 
 
 APPS, PIPELINES = [], []
-SPACES = sorted({f"{word()}-{R.choice(('prod', 'stage'))}" for _ in range(8)})
+NAMESPACES = sorted({f"{word()}-{R.choice(('prod', 'stage'))}" for _ in range(8)})
 
 
 def add_app(replicas):
-    ns, app = R.choice(SPACES), f"{word()}-{word()}-{len(APPS)}"
-    applied("ConfigMap", "v1", ns, app, data=settings())
+    ns, app = R.choice(NAMESPACES), f"{word()}-{word()}-{len(APPS)}"
+    apply("ConfigMap", "v1", ns, app, data=settings())
     secret(ns, app)
-    applied("Service", "v1", ns, app, spec={"selector": {"app.kubernetes.io/name": app}, "ports": [{"port": 80, "targetPort": 8080}]})
-    applied("Deployment", "apps/v1", ns, app,
+    apply("Service", "v1", ns, app, spec={"selector": {"app.kubernetes.io/name": app}, "ports": [{"port": 80, "targetPort": 8080}]})
+    apply("Deployment", "apps/v1", ns, app,
             spec={"selector": {"matchLabels": {"app.kubernetes.io/name": app}}, "template": template(app), "replicas": replicas})
     APPS.append((ns, app, f"/apis/apps/v1/namespaces/{ns}/deployments/{app}", replicas))
 
 
 def touch_pipeline():
     if len(PIPELINES) < 40:
-        path, name = f"/apis/lab.example/v1/namespaces/{R.choice(SPACES)}/pipelines", f"{word()}-{hexa(5)}"
+        path, name = f"/apis/lab.example/v1/namespaces/{R.choice(NAMESPACES)}/pipelines", f"{word()}-{hexa(5)}"
         if call("POST", path, {"apiVersion": "lab.example/v1", "kind": "Pipeline", "metadata": {"name": name}, "spec": {"revision": hexa(40), "steps": [
                 {"name": word(), "image": R.choice(IMAGES), "params": {word(): R.randint(0, 999) for _ in range(4)}} for _ in range(R.randint(2, 12))]}}, agent="operator"):
             PIPELINES.append(f"{path}/{name}")
@@ -302,7 +302,7 @@ def churn():
 
 
 def repeat(period, f):
-    while not ENDED.is_set():
+    while not STOPPED.is_set():
         f()
         time.sleep(R.uniform(.5, 1.5) * period)
 
@@ -317,7 +317,7 @@ def probe(numbers=iter(range(10 ** 9))):
 thread(timer)
 for lane in [LEASES] * 4 + [WORK] * 8:
     thread(worker, lane)
-for ns in SPACES:
+for ns in NAMESPACES:
     call("POST", "/api/v1/namespaces", {"metadata": {"name": ns}})
 anything = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
 call("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": "pipelines.lab.example"}, "spec": {
@@ -335,17 +335,17 @@ while total < WANTED_PODS:
     replicas = R.choice((2, 2, 3, 3, 5, 8, 12, 20, 40))
     add_app(replicas)
     total += replicas
-    patience = time.time() + 30
-    while total - len(READY) > 120 and time.time() < patience:
+    deadline = time.time() + 30
+    while total - len(READY) > 120 and time.time() < deadline:
         time.sleep(.2)
     time.sleep(.5)
 open(f"{DIR}/grown", "w").close()
 thread(repeat, 3, churn)
 while not os.path.exists(f"{DIR}/end"):
     time.sleep(.5)
-ENDED.set()
+STOPPED.set()
 # Read the acknowledged probes first, so that an in-flight probe is not counted as lost.
 acked = open(f"{DIR}/acked").read().split()
-there = {o["metadata"]["name"] for o in call("GET", "/api/v1/namespaces/default/configmaps")["items"]}
+stored = {o["metadata"]["name"] for o in call("GET", "/api/v1/namespaces/default/configmaps")["items"]}
 with open(f"{DIR}/summary.json", "w") as summary:
-    json.dump({**COUNTS, "apps": len(APPS), "probes acknowledged": len(acked), "probes lost": len(set(acked) - there)}, summary, sort_keys=True)
+    json.dump({**COUNTS, "apps": len(APPS), "probes acknowledged": len(acked), "probes lost": len(set(acked) - stored)}, summary, sort_keys=True)

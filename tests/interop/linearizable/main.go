@@ -20,7 +20,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-const limit = time.Minute
+const checkTimeout = time.Minute
 
 // operation is a put or get of a single key, as observed by its client.
 type operation struct {
@@ -40,9 +40,9 @@ type operation struct {
 var register = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		keys := map[string][]porcupine.Operation{}
-		for _, each := range history {
-			key := each.Input.(operation).Key
-			keys[key] = append(keys[key], each)
+		for _, op := range history {
+			key := op.Input.(operation).Key
+			keys[key] = append(keys[key], op)
 		}
 		parts := make([][]porcupine.Operation, 0, len(keys))
 		for _, part := range keys {
@@ -67,7 +67,7 @@ func read(in io.Reader) ([]operation, error) {
 		if err := lines.Decode(&o); err == io.EOF {
 			return history, nil
 		} else if err != nil {
-			return nil, fmt.Errorf("operation %d: %w", len(history)+1, err)
+			return nil, fmt.Errorf("decode operation %d: %w", len(history)+1, err)
 		}
 		history = append(history, o)
 	}
@@ -93,7 +93,7 @@ func check(history []operation) porcupine.CheckResult {
 		}
 		known = append(known, porcupine.Operation{ClientId: o.Client, Input: o, Call: o.Begin, Return: end})
 	}
-	return porcupine.CheckOperationsTimeout(register, known, limit)
+	return porcupine.CheckOperationsTimeout(register, known, checkTimeout)
 }
 
 // withStaleRead returns a copy of the history in which the last eligible get reads an already overwritten value.
@@ -104,8 +104,8 @@ func withStaleRead(history []operation) ([]operation, error) {
 			puts[o.Key] = append(puts[o.Key], o)
 		}
 	}
-	for _, of := range puts {
-		sort.Slice(of, func(i, j int) bool { return of[i].End < of[j].End })
+	for _, keyPuts := range puts {
+		sort.Slice(keyPuts, func(i, j int) bool { return keyPuts[i].End < keyPuts[j].End })
 	}
 	changed := append([]operation(nil), history...)
 	for i := len(changed) - 1; i >= 0; i-- {
@@ -124,23 +124,23 @@ func withStaleRead(history []operation) ([]operation, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("no get comes after two puts")
+	return nil, fmt.Errorf("cannot inject a stale read: no get follows two sequential puts")
 }
 
 func main() {
-	stale := flag.Bool("stale", false, "put a stale read into the history first")
+	stale := flag.Bool("stale", false, "inject a stale read into the history before checking it")
 	flag.Parse()
 	if flag.NArg() != 1 {
 		fmt.Fprintln(os.Stderr, "usage: linearizable [-stale] HISTORY")
 		os.Exit(2)
 	}
 	file, err := os.Open(flag.Arg(0))
-	fail(err)
+	exitOnError(err)
 	history, err := read(file)
-	fail(err)
+	exitOnError(err)
 	if *stale {
 		history, err = withStaleRead(history)
-		fail(err)
+		exitOnError(err)
 	}
 	completed := 0
 	for _, o := range history {
@@ -149,7 +149,7 @@ func main() {
 		}
 	}
 	result := check(history)
-	fmt.Printf("%d completed, %d not: %s\n", completed, len(history)-completed, result)
+	fmt.Printf("%d completed, %d unacknowledged: %s\n", completed, len(history)-completed, result)
 	switch result {
 	case porcupine.Ok:
 	case porcupine.Illegal:
@@ -159,7 +159,7 @@ func main() {
 	}
 }
 
-func fail(err error) {
+func exitOnError(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)

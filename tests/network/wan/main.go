@@ -28,21 +28,21 @@ type packet struct {
 }
 
 func main() {
-	network := flag.String("net", "198.18.0", "the first three bytes of all addresses")
-	rtt := flag.Duration("rtt", 0, "the round trip")
-	loss := flag.Float64("loss", 0, "the percentage of packets that is lost in each direction")
-	mbit := flag.Float64("mbit", 100, "the rate in each direction")
-	queue := flag.Duration("queue", 2*time.Second, "a packet that would wait longer is dropped")
-	seed := flag.Int64("seed", 1, "of the losses")
+	network := flag.String("net", "198.18.0", "first three octets of the link's addresses")
+	rtt := flag.Duration("rtt", 0, "round-trip time")
+	loss := flag.Float64("loss", 0, "packet loss in each direction, in percent")
+	mbit := flag.Float64("mbit", 100, "bandwidth in each direction, in Mbit/s")
+	queue := flag.Duration("queue", 2*time.Second, "maximum queueing delay before packets are dropped")
+	seed := flag.Int64("seed", 1, "random seed for packet loss")
 	flag.Parse()
 
 	tun := open(*network)
 	random := rand.New(rand.NewSource(*seed))
 	var busyUntil [2]time.Time
-	var underWay [2]chan packet
-	for i := range underWay {
-		underWay[i] = make(chan packet, 1<<16)
-		go deliver(underWay[i], tun)
+	var inFlight [2]chan packet
+	for i := range inFlight {
+		inFlight[i] = make(chan packet, 1<<16)
+		go deliver(inFlight[i], tun)
 	}
 	fmt.Println("ready")
 	for {
@@ -61,14 +61,14 @@ func main() {
 		busyUntil[direction] = start.Add(time.Duration(float64(size) * 8000 / *mbit))
 		bytes[source] ^= 128
 		bytes[destination] ^= 128
-		underWay[direction] <- packet{bytes[:size], busyUntil[direction].Add(*rtt / 2)}
+		inFlight[direction] <- packet{bytes[:size], busyUntil[direction].Add(*rtt / 2)}
 	}
 }
 
 func deliver(packets <-chan packet, tun int) {
-	for each := range packets {
-		time.Sleep(time.Until(each.arrival))
-		_, err := syscall.Write(tun, each.bytes)
+	for p := range packets {
+		time.Sleep(time.Until(p.arrival))
+		_, err := syscall.Write(tun, p.bytes)
 		check(err)
 	}
 }
@@ -84,7 +84,7 @@ func open(network string) int {
 	device := fmt.Sprint("wan", os.Getpid())
 	copy(request.name[:], device)
 	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(tun), syscall.TUNSETIFF, uintptr(unsafe.Pointer(&request))); errno != 0 {
-		log.Fatal("TUNSETIFF: ", errno)
+		log.Fatal("cannot create TUN device: ", errno)
 	}
 	// Use CUBIC, the Linux default, because it fills the queue. BBR would not.
 	ip := exec.Command("ip", "-batch", "-")

@@ -28,33 +28,33 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class ClusterScenarios {
-    static final Duration PATIENCE = Duration.ofMinutes(3);
+    static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     final Topology.Form form;
     EtcdRelease release;
     AcknowledgedWrites written = new AcknowledgedWrites();
     EtcdCluster cluster;
     LogAudit audit;
-    Path folder;
-    private boolean spoiled;
-    private int started;
+    Path directory;
+    private boolean failed;
+    private int clusterCount;
 
     /** Marks the cluster for replacement when a scenario or one of its postconditions fails. */
     static final class FailureTracker implements AfterTestExecutionCallback, TestWatcher {
         @Override
         public void afterTestExecution(ExtensionContext context) {
             if (context.getExecutionException().isPresent()) {
-                spoil(context);
+                markFailed(context);
             }
         }
 
         @Override
         public void testFailed(ExtensionContext context, Throwable cause) {
-            spoil(context);
+            markFailed(context);
         }
 
-        private static void spoil(ExtensionContext context) {
-            ((ClusterScenarios) context.getRequiredTestInstance()).spoiled = true;
+        private static void markFailed(ExtensionContext context) {
+            ((ClusterScenarios) context.getRequiredTestInstance()).failed = true;
         }
     }
 
@@ -63,8 +63,9 @@ abstract class ClusterScenarios {
     }
 
     @BeforeAll
-    void startCluster(@TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS) Path folder) {
-        this.folder = folder;
+    void startCluster(
+            @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS) Path directory) {
+        this.directory = directory;
         release = EtcdRelease.forTests();
         newCluster();
     }
@@ -72,7 +73,8 @@ abstract class ClusterScenarios {
     private void newCluster() {
         written = new AcknowledgedWrites();
         // A leader retains 5,000 entries behind its last snapshot. A low snapshot count triggers compaction sooner.
-        cluster = EtcdCluster.start(release, form, folder.resolve("cluster-" + ++started), "--snapshot-count=100");
+        cluster = EtcdCluster.start(
+                release, form, directory.resolve("cluster-" + ++clusterCount), "--snapshot-count=100");
         clusterStarted();
     }
 
@@ -80,24 +82,24 @@ abstract class ClusterScenarios {
     void clusterStarted() {}
 
     @BeforeEach
-    void beginWithASoundCluster() {
-        if (spoiled) {
+    void replaceClusterIfFailed() {
+        if (failed) {
             stopCluster();
             newCluster();
-            spoiled = false;
+            failed = false;
         }
         audit = new LogAudit(cluster);
     }
 
     @AfterEach
-    void holdTheClusterToItsPromises() {
+    void assertClusterInvariants() {
         if (hasFailed()) {
             return;
         }
         cluster.awaitHealthy();
         cluster.assertSameHash();
-        Puts.assertKept(written, cluster.client(cluster.members().get(0)));
-        audit.assertAllExplained();
+        Puts.assertRetained(written, cluster.client(cluster.members().get(0)));
+        audit.assertNoUnexpectedWarnings();
     }
 
     @AfterAll
@@ -111,10 +113,10 @@ abstract class ClusterScenarios {
 
     /** Returns whether the current scenario failed, in which case its postconditions are skipped. */
     boolean hasFailed() {
-        return spoiled;
+        return failed;
     }
 
-    static void awaitPuts(WriteLoad load, int more) {
-        load.awaitMore(more, PATIENCE);
+    static void awaitPuts(WriteLoad load, int count) {
+        load.awaitMore(count, TIMEOUT);
     }
 }

@@ -26,21 +26,21 @@ final class ControlPlane implements AutoCloseable {
 
     private final Host host;
     private final EtcdCluster etcd;
-    private final Path folder;
+    private final Path directory;
     private final String token = UUID.randomUUID().toString();
     private final List<ChildProcess> processes = new ArrayList<>();
 
-    ControlPlane(Host host, EtcdCluster etcd, Path folder) {
+    ControlPlane(Host host, EtcdCluster etcd, Path directory) {
         this.host = host;
         this.etcd = etcd;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     /** Starts the control plane and waits until the API server is ready. */
     void start() throws IOException {
-        Files.writeString(folder.resolve("token"), token);
+        Files.writeString(directory.resolve("token"), token);
         startApiServer();
-        Path config = Files.writeString(folder.resolve("kubeconfig"), """
+        Path config = Files.writeString(directory.resolve("kubeconfig"), """
                 apiVersion: v1
                 kind: Config
                 current-context: test
@@ -60,9 +60,9 @@ final class ControlPlane implements AutoCloseable {
     }
 
     private void startApiServer() throws IOException {
-        Path key = folder.resolve("accounts.key");
+        Path key = directory.resolve("accounts.key");
         Command.of("openssl", "genrsa", "-out", key, "2048").check();
-        Path tokens = Files.writeString(folder.resolve("tokens.csv"), token + ",admin,1,system:masters\n");
+        Path tokens = Files.writeString(directory.resolve("tokens.csv"), token + ",admin,1,system:masters\n");
         String members = etcd.members().stream()
                 .map(member -> member.urls().client().toString())
                 .collect(Collectors.joining(","));
@@ -74,7 +74,7 @@ final class ControlPlane implements AutoCloseable {
                         "--secure-port=" + PORT,
                         "--advertise-address=" + host.address(),
                         "--endpoint-reconciler-type=none",
-                        "--cert-dir=" + folder.resolve("certificates"),
+                        "--cert-dir=" + directory.resolve("certificates"),
                         "--token-auth-file=" + tokens,
                         "--authorization-mode=RBAC",
                         "--service-cluster-ip-range=10.96.0.0/16",
@@ -83,8 +83,8 @@ final class ControlPlane implements AutoCloseable {
                         "--service-account-signing-key-file=" + key));
         List<String> ready = new ArrayList<>(host.prefix());
         ready.addAll(List.of("curl", "-fsk", "--noproxy", "*", "-m", "10", "--oauth2-bearer", token, URL + "/readyz"));
-        await("readiness of the API server, whose log is in " + folder)
-                .atMost(ClusterScenarios.PATIENCE)
+        await("API server to become ready (log in " + directory + ")")
+                .atMost(ClusterScenarios.TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .failFast(() -> assertThat(server.isAlive()).as(server::output).isTrue())
                 .until(() -> Command.of(ready).run().status() == 0);
@@ -93,13 +93,13 @@ final class ControlPlane implements AutoCloseable {
     private ChildProcess start(String program, List<String> options) {
         List<String> command = new ArrayList<>(List.of(Command.find(program).toString()));
         command.addAll(options);
-        ChildProcess process = host.start(command, folder.resolve(program + ".log"));
+        ChildProcess process = host.start(command, directory.resolve(program + ".log"));
         processes.add(process);
         return process;
     }
 
     @Override
     public void close() {
-        Closing.all(processes);
+        Closeables.closeAll(processes);
     }
 }

@@ -17,27 +17,27 @@ abstract class CoreInterop extends LargeInterop {
 
     @Test
     @Order(50)
-    void shouldVoteAndThenEndWhenAMemberIsAddedPromotedAndRemoved() {
+    void shouldAddPromoteAndRemoveMember() {
         // etcd rejects membership changes until all members have been connected for 5 s. The test retries them.
-        audit.expects("rejecting member (add|promote|remove) request.*unhealthy cluster");
+        audit.allow("rejecting member (add|promote|remove) request.*unhealthy cluster");
         List<EtcdMember> voters = List.copyOf(cluster.members());
         EtcdMember added = cluster.addLearner("d");
         // Since 3.7, a member that joins from a large snapshot rejects all messages until it receives a new entry.
         try (WriteLoad load = Puts.start(cluster, voters, written, "joining")) {
-            audit.breaks(added);
+            audit.markDisrupted(added);
             awaitPuts(load, 1);
         }
         // Peers dial the new member before it has applied the entries that add them.
-        audit.expects("failed to find remote peer in cluster");
+        audit.allow("failed to find remote peer in cluster");
         // Peers reject the removed member's messages until it learns of its removal.
-        audit.expects(
+        audit.allow(
                 "rejected stream from remote peer because it was removed|rejected Raft message from removed member");
-        audit.expects("failed to process Raft message.*cannot process message from removed member");
+        audit.allow("failed to process Raft message.*cannot process message from removed member");
         // Messages can arrive after the member stops Raft, or block until the sender cancels the request.
-        audit.expectsOf(added, "failed to process Raft message.*(raft: stopped|context canceled)");
+        audit.allowFrom(added, "failed to process Raft message.*(raft: stopped|context canceled)");
         // Promotion is attempted before the learner has caught up.
-        audit.expects("rejecting promote learner|failed to promote a member.*in sync with leader");
-        audit.expects("the member has been permanently removed|data-dir used by this member must be removed");
+        audit.allow("rejecting promote learner|failed to promote a member.*in sync with leader");
+        audit.allow("the member has been permanently removed|data-dir used by this member must be removed");
         cluster.promote(added);
         cluster.awaitHealthy();
         Puts.complete(cluster, cluster.members(), written, "with-four", 500, 64);
@@ -45,17 +45,17 @@ abstract class CoreInterop extends LargeInterop {
 
         cluster.remove(added);
 
-        assertThat(added.process().endsWithin(PATIENCE))
-                .as("whether the removed member ended by itself")
+        assertThat(added.process().endsWithin(TIMEOUT))
+                .as("removed member exited")
                 .isTrue();
         Puts.complete(cluster, cluster.members(), written, "with-three", 500, 64);
     }
 
     @Test
     @Order(70)
-    void shouldLoseNothingWhenTheLeaderIsKilledUnderLoad() {
+    void shouldKeepWritesWhenLeaderIsKilledUnderLoad() {
         EtcdMember leader = cluster.leader();
-        audit.breaks(leader);
+        audit.markDisrupted(leader);
         try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "leader-killed")) {
             awaitPuts(load, 500);
             leader.process().kill();

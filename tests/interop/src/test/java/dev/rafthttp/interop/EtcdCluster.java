@@ -25,16 +25,16 @@ import org.jspecify.annotations.Nullable;
 
 /** A cluster of real etcd processes connected through a {@link Topology}. */
 final class EtcdCluster implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Flags that prevent spurious elections while other processes are starting on the same machine. */
-    static final String[] PATIENT = {"--pre-vote", "--election-timeout=2500"};
+    static final String[] STABLE_LEADER_FLAGS = {"--pre-vote", "--election-timeout=2500"};
 
     /** The etcd release for new members. */
     private final EtcdRelease release;
 
     private final Topology topology;
-    private final Path folder;
+    private final Path directory;
     private final List<String> flags;
     private final Map<String, EtcdMember> members = new LinkedHashMap<>();
     /** Removed members, whose processes may still be running. */
@@ -42,10 +42,10 @@ final class EtcdCluster implements AutoCloseable {
 
     private final Map<String, Client> clients = new LinkedHashMap<>();
 
-    private EtcdCluster(EtcdRelease release, Topology topology, Path folder, List<String> flags) {
+    private EtcdCluster(EtcdRelease release, Topology topology, Path directory, List<String> flags) {
         this.release = release;
         this.topology = topology;
-        this.folder = folder;
+        this.directory = directory;
         this.flags = List.copyOf(flags);
     }
 
@@ -55,18 +55,18 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /** Starts members a, b and c, and waits until they are healthy. */
-    static EtcdCluster start(EtcdRelease release, Topology.Form form, Path folder, String... flags) {
-        return start(release, form, "interop", folder, (member, data, bootstrap) -> {}, flags);
+    static EtcdCluster start(EtcdRelease release, Topology.Form form, Path directory, String... flags) {
+        return start(release, form, "interop", directory, (member, data, bootstrap) -> {}, flags);
     }
 
     static EtcdCluster start(
             EtcdRelease release,
             Topology.Form form,
             String token,
-            Path folder,
+            Path directory,
             Preparation preparation,
             String... flags) {
-        EtcdCluster cluster = new EtcdCluster(release, form.open(token, folder), folder, List.of(flags));
+        EtcdCluster cluster = new EtcdCluster(release, form.open(token, directory), directory, List.of(flags));
         try {
             cluster.bootstrap(token, preparation);
             cluster.awaitHealthy();
@@ -85,9 +85,10 @@ final class EtcdCluster implements AutoCloseable {
         topology.start(all);
         // Run in parallel because a restore takes several seconds per member.
         all.parallelStream()
-                .forEach(urls -> preparation.prepare(urls, home(urls.name()).resolve("data"), bootstrap));
+                .forEach(
+                        urls -> preparation.prepare(urls, memberDir(urls.name()).resolve("data"), bootstrap));
         for (MemberUrls urls : all) {
-            members.put(urls.name(), new EtcdMember(release, urls, home(urls.name()), bootstrap, flagsOf(urls)));
+            members.put(urls.name(), new EtcdMember(release, urls, memberDir(urls.name()), bootstrap, flagsOf(urls)));
         }
     }
 
@@ -112,7 +113,7 @@ final class EtcdCluster implements AutoCloseable {
     EtcdMember member(String name) {
         EtcdMember member = members.get(name);
         if (member == null) {
-            throw new IllegalArgumentException("no member " + name + ", only " + members.keySet());
+            throw new IllegalArgumentException("unknown member " + name + "; known members: " + members.keySet());
         }
         return member;
     }
@@ -139,13 +140,13 @@ final class EtcdCluster implements AutoCloseable {
     String idOf(EtcdMember member) {
         if (!member.process().isAlive()) {
             JsonPrimitive name = new JsonPrimitive(member.name());
-            return listed(leader()).entrySet().stream()
+            return memberList(leader()).entrySet().stream()
                     .filter(entry -> name.equals(entry.getValue().get("name")))
                     .findAny()
                     .orElseThrow()
                     .getKey();
         }
-        return polling("the ID of member " + member.name())
+        return polling("ID of member " + member.name())
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(() -> hex(status(member).getAsJsonObject("header").get("member_id")), id -> !id.isEmpty());
     }
@@ -169,16 +170,16 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     private EtcdMember leaderAmong(List<EtcdMember> candidates) {
-        return polling("a leader among "
+        return polling("leader election among "
                         + candidates.stream().map(EtcdMember::name).toList())
                 .ignoreExceptions()
-                .until(() -> leaderNow(candidates), found -> found != null);
+                .until(() -> currentLeader(candidates), found -> found != null);
     }
 
     /** Transfers leadership to the given member, retrying because the transfer can time out on a busy machine. */
-    void handOverTo(EtcdMember next) {
+    void transferLeadershipTo(EtcdMember next) {
         String id = idOf(next);
-        polling("leadership of member " + next.name())
+        polling("leadership transfer to member " + next.name())
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(() -> {
                     EtcdMember leader = leader();
@@ -190,8 +191,8 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /** Returns the number of streams that the relays closed because of a read timeout. */
-    long silentStreams() {
-        return topology.relays().stream().mapToLong(Relay::silentStreams).sum();
+    long streamTimeouts() {
+        return topology.relays().stream().mapToLong(Relay::streamTimeouts).sum();
     }
 
     List<EtcdMember> followers() {
@@ -199,7 +200,7 @@ final class EtcdCluster implements AutoCloseable {
         return members().stream().filter(member -> member != leader).toList();
     }
 
-    private @Nullable EtcdMember leaderNow(List<EtcdMember> candidates) {
+    private @Nullable EtcdMember currentLeader(List<EtcdMember> candidates) {
         Map<String, EtcdMember> alive = candidates.stream()
                 .filter(member -> member.process().isAlive())
                 .collect(Collectors.toMap(member -> member.urls().client().toString(), member -> member));
@@ -232,17 +233,17 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /** Fetches the status of the given members with a single etcdctl command. */
-    private JsonArray statuses(Collection<EtcdMember> these) {
+    private JsonArray statuses(Collection<EtcdMember> targets) {
         return new Etcdctl(
                         release,
-                        these.stream().map(member -> member.urls().client()).toList())
+                        targets.stream().map(member -> member.urls().client()).toList())
                 .json("endpoint", "status")
                 .getAsJsonArray();
     }
 
     /** Waits until every member serves a linearizable read. */
     void awaitHealthy() {
-        polling("health of all members, whose logs are in " + folder)
+        polling("all members to become healthy (logs in " + directory + ")")
                 .untilAsserted(() -> assertThatCode(() -> etcdctl().run("endpoint", "health", "--command-timeout=1s"))
                         .doesNotThrowAnyException());
     }
@@ -252,7 +253,7 @@ final class EtcdCluster implements AutoCloseable {
      * being retried, which would cause warnings in the log of the first scenario.
      */
     private void awaitStreams() {
-        polling("all streams through the relays, whose logs are in " + folder)
+        polling("all relayed streams to attach (logs in " + directory + ")")
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .untilAsserted(() -> assertThat(topology.relays())
                         .allSatisfy(relay -> assertThat(relay.detachedStreams()).isEmpty()));
@@ -260,7 +261,7 @@ final class EtcdCluster implements AutoCloseable {
 
     /** Waits until all members report the same revision and key-value hash. */
     void assertSameHash() {
-        polling("the same revision and hash on all members").untilAsserted(() -> {
+        polling("matching revision and hash on all members").untilAsserted(() -> {
             Map<String, JsonObject> hashes = hashes();
             assertThat(hashes.values().stream()
                             .map(EtcdCluster::revisionAndHash)
@@ -306,15 +307,15 @@ final class EtcdCluster implements AutoCloseable {
         String id = hex(added.get("ID"));
         topology.add(urls, id, clusterId());
         // The new member fetches the member list from an arbitrary peer, and exits if it is not listed.
-        polling("news of member " + name + " at all others")
+        polling("all members to list member " + name)
                 .until(() ->
-                        running().stream().allMatch(member -> listed(member).containsKey(id)));
+                        running().stream().allMatch(member -> memberList(member).containsKey(id)));
         List<MemberUrls> all =
                 new ArrayList<>(members().stream().map(EtcdMember::urls).toList());
         all.add(urls);
         List<String> bootstrap = List.of(
                 "--initial-cluster=" + MemberUrls.named(all, MemberUrls::frontend), "--initial-cluster-state=existing");
-        EtcdMember member = new EtcdMember(release, urls, home(name), bootstrap, flagsOf(urls));
+        EtcdMember member = new EtcdMember(release, urls, memberDir(name), bootstrap, flagsOf(urls));
         members.put(name, member);
         return member;
     }
@@ -326,10 +327,10 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /** Promotes a learner through the given member, which forwards the request to the leader. */
-    void promote(EtcdMember learner, EtcdMember asked) {
+    void promote(EtcdMember learner, EtcdMember endpoint) {
         String id = idOf(learner);
         polling("promotion of member " + learner.name())
-                .untilAsserted(() -> assertThatCode(() -> etcdctl(asked).run("member", "promote", id))
+                .untilAsserted(() -> assertThatCode(() -> etcdctl(endpoint).run("member", "promote", id))
                         .doesNotThrowAnyException());
     }
 
@@ -352,7 +353,7 @@ final class EtcdCluster implements AutoCloseable {
     void move(EtcdMember member) {
         String id = idOf(member);
         MemberUrls moved = topology.move(member.urls());
-        etcdctlUntilDone(List.of("member", "update", id, "--peer-urls=" + moved.frontend()));
+        etcdctlWithRetry(List.of("member", "update", id, "--peer-urls=" + moved.frontend()));
         topology.update(moved, id);
         member.process().kill();
         member.restartAt(moved);
@@ -361,12 +362,12 @@ final class EtcdCluster implements AutoCloseable {
     /** Assigns a new peer URL to a member behind a relay without restarting the member. */
     void changePeerUrl(EtcdMember member) {
         URI frontend = topology.move(member.urls()).frontend();
-        etcdctlUntilDone(List.of("member", "update", idOf(member), "--peer-urls=" + frontend));
+        etcdctlWithRetry(List.of("member", "update", idOf(member), "--peer-urls=" + frontend));
         member.advertise(frontend);
     }
 
     /** Retries an etcdctl command until it succeeds. */
-    void etcdctlUntilDone(List<String> arguments) {
+    void etcdctlWithRetry(List<String> arguments) {
         polling("etcdctl " + arguments)
                 .untilAsserted(() -> assertThatCode(() -> etcdctl().run(arguments.toArray(String[]::new)))
                         .doesNotThrowAnyException());
@@ -376,13 +377,13 @@ final class EtcdCluster implements AutoCloseable {
     Set<String> advertised(EtcdMember member) {
         String id = idOf(member);
         return members().stream()
-                .flatMap(each -> listed(each).get(id).getAsJsonArray("peerURLs").asList().stream())
+                .flatMap(each -> memberList(each).get(id).getAsJsonArray("peerURLs").asList().stream())
                 .map(JsonElement::getAsString)
                 .collect(Collectors.toSet());
     }
 
     /** Returns the member list reported by the given member, keyed by ID. */
-    private Map<String, JsonObject> listed(EtcdMember member) {
+    private Map<String, JsonObject> memberList(EtcdMember member) {
         return etcdctl(member).json("member", "list").getAsJsonObject().getAsJsonArray("members").asList().stream()
                 .map(JsonElement::getAsJsonObject)
                 .collect(Collectors.toMap(each -> hex(each.get("ID")), each -> each));
@@ -394,11 +395,11 @@ final class EtcdCluster implements AutoCloseable {
         all.addAll(members.values());
         all.addAll(removed);
         all.add(topology);
-        Closing.all(all);
+        Closeables.closeAll(all);
     }
 
-    private Path home(String name) {
-        return Folders.made(folder.resolve(name));
+    private Path memberDir(String name) {
+        return TestDirectories.create(directory.resolve(name));
     }
 
     private static String hex(JsonElement decimal) {
@@ -406,7 +407,7 @@ final class EtcdCluster implements AutoCloseable {
     }
 
     /** Each poll starts a process, so a shorter interval would starve the members of CPU. */
-    private static ConditionFactory polling(String what) {
-        return await(what).atMost(PATIENCE).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(200));
+    private static ConditionFactory polling(String description) {
+        return await(description).atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(200));
     }
 }

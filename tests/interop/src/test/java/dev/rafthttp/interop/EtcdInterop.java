@@ -23,37 +23,37 @@ abstract class EtcdInterop extends CoreInterop {
 
     @Test
     @Order(10)
-    void shouldAgreeWhenWrittenToThroughAllMembers() {
+    void shouldReplicateWritesFromAllMembers() {
         Puts.complete(cluster, cluster.members(), written, "all", 2_000, 64);
     }
 
     @Test
     @Order(30)
-    void shouldWriteOnWhenTheLeaderHandsOver() {
+    void shouldAcceptWritesDuringLeadershipTransfer() {
         EtcdMember next = cluster.followers().get(0);
         try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "handed-over")) {
             awaitPuts(load, 200);
-            cluster.handOverTo(next);
+            cluster.transferLeadershipTo(next);
             awaitPuts(load, 200);
         }
     }
 
     @Test
     @Order(40)
-    void shouldKeepALeaseWhenItIsRenewedThroughAFollower() {
+    void shouldRenewLeaseThroughFollower() {
         Etcdctl follower = cluster.etcdctl(cluster.followers().get(0));
         String lease = follower.run("lease", "grant", "60").split(" ")[1];
         long granted = System.nanoTime();
         follower.run("put", "--lease=" + lease, "leased", "here");
 
         // Renew until the remaining TTL exceeds what would be left of the original grant.
-        await("more time than the lease had without being renewed")
+        await("lease TTL to be extended")
                 .atMost(Duration.ofSeconds(55))
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> {
                     follower.run("lease", "keep-alive", "--once", lease);
-                    long passed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - granted);
-                    return secondsLeft(lease) > 60 - passed;
+                    long elapsed = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - granted);
+                    return secondsLeft(lease) > 60 - elapsed;
                 });
 
         follower.run("lease", "revoke", lease);
@@ -62,9 +62,9 @@ abstract class EtcdInterop extends CoreInterop {
 
     @Test
     @Order(60)
-    void shouldBeFoundWhenAMemberMovesToAnotherPeerUrl() {
+    void shouldReconnectWhenPeerUrlChanges() {
         EtcdMember moving = cluster.followers().get(0);
-        audit.breaks(moving);
+        audit.markDisrupted(moving);
 
         cluster.move(moving);
 
@@ -76,12 +76,12 @@ abstract class EtcdInterop extends CoreInterop {
 
     @Test
     @Order(90)
-    void shouldStartANewClusterWhenRestoredFromASnapshot() {
-        Path saved = folder.resolve("saved.db");
+    void shouldRestoreClusterFromSnapshot() {
+        Path saved = directory.resolve("saved.db");
         cluster.etcdctl(cluster.leader()).run("snapshot", "save", saved.toString());
         EtcdCluster.Preparation restore = (member, data, bootstrap) -> {
             List<String> command = new ArrayList<>(List.of(
-                    release.restorer(),
+                    release.snapshotTool(),
                     "snapshot",
                     "restore",
                     saved.toString(),
@@ -89,18 +89,19 @@ abstract class EtcdInterop extends CoreInterop {
                     "--data-dir=" + data,
                     "--initial-advertise-peer-urls=" + member.frontend()));
             command.addAll(bootstrap);
-            Command.of(command).timeout(PATIENCE).check();
+            Command.of(command).timeout(TIMEOUT).check();
         };
 
-        try (EtcdCluster restored = EtcdCluster.start(release, form, "restored", folder.resolve("restored"), restore)) {
-            LogAudit quiet = new LogAudit(restored);
-            AcknowledgedWrites more = new AcknowledgedWrites();
-            Puts.complete(restored, restored.members(), more, "after-the-restore", 200, 64);
+        try (EtcdCluster restored =
+                EtcdCluster.start(release, form, "restored", directory.resolve("restored"), restore)) {
+            LogAudit restoredAudit = new LogAudit(restored);
+            AcknowledgedWrites newWrites = new AcknowledgedWrites();
+            Puts.complete(restored, restored.members(), newWrites, "after-the-restore", 200, 64);
 
             restored.assertSameHash();
-            Puts.assertKept(written, restored.client(restored.leader()));
-            Puts.assertKept(more, restored.client(restored.leader()));
-            quiet.assertAllExplained();
+            Puts.assertRetained(written, restored.client(restored.leader()));
+            Puts.assertRetained(newWrites, restored.client(restored.leader()));
+            restoredAudit.assertNoUnexpectedWarnings();
         }
     }
 

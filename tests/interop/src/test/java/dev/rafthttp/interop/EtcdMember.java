@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /** A real etcd process that can be killed, suspended and restarted with the same data directory. */
 final class EtcdMember implements AutoCloseable {
-    private final Path folder;
+    private final Path directory;
     private final List<String> flags;
     private EtcdRelease release;
     private MemberUrls urls;
@@ -20,10 +20,10 @@ final class EtcdMember implements AutoCloseable {
      *
      * @param bootstrap the {@code --initial-cluster*} flags
      */
-    EtcdMember(EtcdRelease release, MemberUrls urls, Path folder, List<String> bootstrap, List<String> extra) {
+    EtcdMember(EtcdRelease release, MemberUrls urls, Path directory, List<String> bootstrap, List<String> extra) {
         this.release = release;
         this.urls = urls;
-        this.folder = folder;
+        this.directory = directory;
         flags = Stream.concat(bootstrap.stream(), extra.stream()).toList();
         process = launch();
     }
@@ -41,7 +41,7 @@ final class EtcdMember implements AutoCloseable {
     }
 
     Path log() {
-        return folder.resolve("log");
+        return directory.resolve("log");
     }
 
     ChildProcess process() {
@@ -51,7 +51,7 @@ final class EtcdMember implements AutoCloseable {
     /** Restarts the stopped member with its existing data directory and log file. */
     void restart() {
         if (process.isAlive()) {
-            throw new IllegalStateException("member " + name() + " is running: " + process);
+            throw new IllegalStateException("cannot restart member " + name() + " while it is running: " + process);
         }
         process = launch();
     }
@@ -87,7 +87,7 @@ final class EtcdMember implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of(
                 release.etcd(),
                 "--name=" + urls.name(),
-                "--data-dir=" + folder.resolve("data"),
+                "--data-dir=" + directory.resolve("data"),
                 "--logger=zap",
                 "--log-outputs=" + log(),
                 "--listen-peer-urls=" + urls.real(),
@@ -96,6 +96,6 @@ final class EtcdMember implements AutoCloseable {
                 "--advertise-client-urls=" + urls.client()));
         command.addAll(flags);
         command.addAll(release.flags());
-        return urls.host().start(command, folder.resolve("output"));
+        return urls.host().start(command, directory.resolve("output"));
     }
 }

@@ -11,37 +11,37 @@ import java.util.Optional;
 /**
  * The binaries of one etcd version, as located by {@code .ci/etcd}.
  *
- * @param restorer the snapshot restore tool: etcdutl, or etcdctl before 3.5
+ * @param snapshotTool the snapshot restore tool: etcdutl, or etcdctl before 3.5
  * @param flags additional version-specific member flags
  */
-record EtcdRelease(String version, String etcd, String etcdctl, String restorer, List<String> flags) {
+record EtcdRelease(String version, String etcd, String etcdctl, String snapshotTool, List<String> flags) {
     /** The system property that selects the etcd version. Defaults to the oldest version, which Debian ships. */
     private static final String PROPERTY = "etcd.version";
 
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** Returns the versions listed in {@code .ci/etcd-versions}, oldest first. */
     static List<String> versions() {
-        return Command.of(script(), "versions").timeout(LIMIT).check().lines().toList();
+        return Command.of(script(), "versions").timeout(TIMEOUT).check().lines().toList();
     }
 
     /** Returns the release with the given version, or throws if it is not installed. */
     static EtcdRelease of(String version) {
-        Path folder = folder(version)
-                .orElseThrow(() ->
-                        new IllegalStateException("etcd " + version + " is missing: .ci/etcd install " + version));
+        Path directory = directory(version)
+                .orElseThrow(() -> new IllegalStateException(
+                        "etcd " + version + " is not installed; run .ci/etcd install " + version));
         return new EtcdRelease(
                 version,
-                folder.resolve("etcd").toString(),
+                directory.resolve("etcd").toString(),
                 tool("etcdctl", version),
                 tool(minor(version) < 5 ? "etcdctl" : "etcdutl", version),
                 List.of());
     }
 
-    private static Optional<Path> folder(String version) {
+    private static Optional<Path> directory(String version) {
         try {
             return Optional.of(Path.of(Command.of(script(), "folder", version)
-                    .timeout(LIMIT)
+                    .timeout(TIMEOUT)
                     .check()
                     .strip()));
         } catch (Command.FailedException missing) {
@@ -53,8 +53,8 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
     private static String tool(String name, String version) {
         List<String> versions = versions();
         return versions.subList(Math.max(0, versions.indexOf(version)), versions.size()).stream()
-                .flatMap(each -> folder(each).stream())
-                .map(folder -> folder.resolve(name))
+                .flatMap(each -> directory(each).stream())
+                .map(directory -> directory.resolve(name))
                 .filter(Files::isExecutable)
                 .findFirst()
                 .map(Path::toString)
@@ -77,7 +77,7 @@ record EtcdRelease(String version, String etcd, String etcdctl, String restorer,
                 version,
                 etcd,
                 etcdctl,
-                restorer,
+                snapshotTool,
                 minor() < 6
                         ? List.of(
                                 "--experimental-initial-corrupt-check", "--experimental-corrupt-check-time=" + seconds)

@@ -15,7 +15,7 @@ final class Etcdctl {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
     /** Exceeds {@link #COMMAND_TIMEOUT}, so that etcdctl reports its own timeouts, and the 60 s performance check. */
-    private static final Duration LIMIT = Duration.ofSeconds(120);
+    private static final Duration PROCESS_TIMEOUT = Duration.ofSeconds(120);
 
     private final EtcdRelease release;
     private final String endpoints;
@@ -37,7 +37,7 @@ final class Etcdctl {
                 "--dial-timeout=2s",
                 "--command-timeout=" + COMMAND_TIMEOUT.toSeconds() + "s"));
         command.addAll(List.of(arguments));
-        return Command.of(command).timeout(LIMIT).check().strip();
+        return Command.of(command).timeout(PROCESS_TIMEOUT).check().strip();
     }
 
     JsonElement json(String... arguments) {

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("etcd")
 class FaultRecipesIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final String EACH = "{\"action\":\"%s\",\"types\":[\"%s\"]%s}";
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final String RULE = "{\"action\":\"%s\",\"types\":[\"%s\"]%s}";
 
     private final AcknowledgedWrites written = new AcknowledgedWrites();
     private EtcdRelease release;
@@ -33,9 +33,9 @@ class FaultRecipesIT {
     private Relay relay;
 
     @BeforeAll
-    void startCluster(@TempDir(factory = MemoryFolder.class) Path folder) {
+    void startCluster(@TempDir(factory = InMemoryTempDirFactory.class) Path directory) {
         release = EtcdRelease.forTests();
-        cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY_WITH_FAULTS, folder);
+        cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY_WITH_FAULTS, directory);
         relay = cluster.topology().relays().get(0);
     }
 
@@ -47,21 +47,21 @@ class FaultRecipesIT {
     }
 
     @AfterEach
-    void endTheFaults() {
-        relay.makeFaults();
+    void clearFaultsAndAssertInvariants() {
+        relay.setFaults();
         cluster.awaitHealthy();
         cluster.assertSameHash();
-        Puts.assertKept(written, cluster.client(cluster.members().get(0)));
+        Puts.assertRetained(written, cluster.client(cluster.members().get(0)));
         JsonObject safety = relay.safety();
         assertThat(safety.get("messages").getAsLong()).isPositive();
         assertThat(safety.getAsJsonArray("violations")).isEmpty();
     }
 
-    private static String lostFrom(EtcdMember member) {
+    private static String dropFrom(EtcdMember member) {
         return "{\"action\":\"drop\",\"from\":\"" + member.name() + "\"}";
     }
 
-    private static String lostTo(EtcdMember member) {
+    private static String dropTo(EtcdMember member) {
         return "{\"action\":\"drop\",\"to\":\"" + member.name() + "\"}";
     }
 
@@ -73,87 +73,87 @@ class FaultRecipesIT {
 
     /** The old leader still receives messages from the new leader, so it steps down. */
     @Test
-    void shouldElectAnotherLeaderWhenNobodyHearsTheLeader() {
+    void shouldElectNewLeaderWhenLeaderMessagesAreDropped() {
         EtcdMember leader = cluster.leader();
 
-        relay.makeFaults(lostFrom(leader));
+        relay.setFaults(dropFrom(leader));
 
         cluster.leaderOtherThan(leader);
         Puts.complete(cluster, others(leader), written, "not-heard", 100, 64);
     }
 
     @Test
-    void shouldWriteOnWithTheMajorityWhenTheLeaderIsCutOff() {
+    void shouldAcceptWritesWhenLeaderIsPartitioned() {
         EtcdMember leader = cluster.leader();
 
-        relay.makeFaults(lostFrom(leader), lostTo(leader));
+        relay.setFaults(dropFrom(leader), dropTo(leader));
 
         cluster.leaderOtherThan(leader);
         Puts.complete(cluster, others(leader), written, "cut-off", 100, 64);
     }
 
     @Test
-    void shouldHoldElectionsWhenHeartbeatsComeAfterTheElectionTimeout() {
+    void shouldStartElectionWhenHeartbeatsAreDelayed() {
         long term = cluster.term();
 
-        relay.makeFaults(EACH.formatted("delay", "MsgHeartbeat", ",\"delay\":\"5s\""));
+        relay.setFaults(RULE.formatted("delay", "MsgHeartbeat", ",\"delay\":\"5s\""));
 
-        await("a later term than " + term).atMost(PATIENCE).until(() -> cluster.term() > term);
+        await("term greater than " + term).atMost(TIMEOUT).until(() -> cluster.term() > term);
     }
 
     @Test
-    void shouldCatchUpWhenAFollowerMissedAppends() {
+    void shouldCatchUpWhenFollowerMissesAppends() {
         EtcdMember follower = cluster.followers().get(0);
-        relay.makeFaults("{\"action\":\"drop\",\"types\":[\"MsgApp\"],\"to\":\"" + follower.name() + "\"}");
+        relay.setFaults("{\"action\":\"drop\",\"types\":[\"MsgApp\"],\"to\":\"" + follower.name() + "\"}");
 
         Puts.complete(cluster, others(follower), written, "missed", 200, 64);
 
-        assertThat(relay.faultsMade()).isPositive();
+        assertThat(relay.faultsInjected()).isPositive();
     }
 
     @Test
-    void shouldWriteOnWhenTheWayToAFollowerIsSlow() {
+    void shouldAcceptWritesWhenFollowerIsThrottled() {
         EtcdMember follower = cluster.followers().get(0);
-        relay.makeFaults("{\"action\":\"throttle\",\"bytesPerSecond\":20000,\"to\":\"" + follower.name() + "\"}");
+        relay.setFaults("{\"action\":\"throttle\",\"bytesPerSecond\":20000,\"to\":\"" + follower.name() + "\"}");
 
         Puts.complete(cluster, others(follower), written, "slow", 200, 1_000);
 
-        assertThat(relay.faultsMade()).isPositive();
+        assertThat(relay.faultsInjected()).isPositive();
     }
 
     @Test
-    void shouldHaveNoLeaderUntilVotesArriveAgain() {
+    void shouldElectLeaderWhenVoteResponsesResume() {
         EtcdMember leader = cluster.leader();
-        relay.makeFaults(EACH.formatted("drop", "MsgVoteResp", ""));
+        relay.setFaults(RULE.formatted("drop", "MsgVoteResp", ""));
         leader.process().kill();
 
         // Wait for several failed elections.
-        await("votes that are lost").atMost(PATIENCE).until(() -> relay.faultsMade() >= 3);
+        await("dropped vote messages").atMost(TIMEOUT).until(() -> relay.faultsInjected() >= 3);
 
-        relay.makeFaults();
+        relay.setFaults();
         Puts.complete(cluster, others(leader), written, "votes", 100, 64);
         leader.restart();
     }
 
     @Test
-    void shouldLoseNothingWhenAppendsAreRepeatedAndReordered() {
-        relay.makeFaults(
-                EACH.formatted("duplicate", "MsgApp", ",\"probability\":0.3"),
-                EACH.formatted("reorder", "MsgApp", ",\"probability\":0.3"));
+    void shouldKeepWritesWhenAppendsAreDuplicatedAndReordered() {
+        relay.setFaults(
+                RULE.formatted("duplicate", "MsgApp", ",\"probability\":0.3"),
+                RULE.formatted("reorder", "MsgApp", ",\"probability\":0.3"));
 
         Puts.complete(cluster, cluster.members(), written, "reordered", 500, 64);
 
-        assertThat(relay.faultsMade()).isPositive();
+        assertThat(relay.faultsInjected()).isPositive();
     }
 
     @Test
-    void shouldRecoverWhenStreamsAreCutAgainAndAgain() {
+    void shouldRecoverWhenStreamsAreCutRepeatedly() {
         EtcdMember follower = cluster.followers().get(0);
-        relay.makeFaults("{\"action\":\"cut\",\"probability\":0.05,\"to\":\"" + follower.name() + "\"}");
+        relay.setFaults("{\"action\":\"cut\",\"probability\":0.05,\"to\":\"" + follower.name() + "\"}");
 
         Puts.complete(cluster, others(follower), written, "cut", 300, 64);
 
-        assertThat(relay.faultsMade()).isPositive();
+        assertThat(relay.faultsInjected()).isPositive();
     }
 
     /**
@@ -161,24 +161,26 @@ class FaultRecipesIT {
      * default since etcd 3.5, prevents this.
      */
     @Test
-    void shouldDisturbTheLeaderOnlyWithoutPreVotesWhenAFollowerWasAlone() {
+    void shouldRaiseTermAfterFollowerIsolationUnlessPreVoteIsEnabled() {
         EtcdMember follower = cluster.followers().get(0);
         long term = cluster.term();
-        String lost = "{\"action\":\"drop\",\"types\":[\"%s\"],\"from\":\"" + follower.name() + "\"}";
+        String dropRule = "{\"action\":\"drop\",\"types\":[\"%s\"],\"from\":\"" + follower.name() + "\"}";
         boolean hasPreVotes = release.minor() >= 5;
 
-        relay.makeFaults(
-                lost.formatted(hasPreVotes ? "MsgPreVote" : "MsgVote"),
-                lost.formatted(hasPreVotes ? "MsgVote" : "MsgPreVote"),
-                lostFrom(follower),
-                lostTo(follower));
+        relay.setFaults(
+                dropRule.formatted(hasPreVotes ? "MsgPreVote" : "MsgVote"),
+                dropRule.formatted(hasPreVotes ? "MsgVote" : "MsgPreVote"),
+                dropFrom(follower),
+                dropTo(follower));
 
         // Wait for more than one election.
-        await("votes that are lost").atMost(PATIENCE).until(() -> relay.hits().get(0) >= 5);
-        assertThat(relay.hits().get(1)).as("votes of the other kind").isLessThan(5);
-        relay.makeFaults();
+        await("dropped vote messages").atMost(TIMEOUT).until(() -> relay.hits().get(0) >= 5);
+        assertThat(relay.hits().get(1))
+                .as("vote requests of the unexpected type")
+                .isLessThan(5);
+        relay.setFaults();
         if (!hasPreVotes) {
-            await("a later term than " + term).atMost(PATIENCE).until(() -> cluster.term() > term);
+            await("term greater than " + term).atMost(TIMEOUT).until(() -> cluster.term() > term);
         }
     }
 }

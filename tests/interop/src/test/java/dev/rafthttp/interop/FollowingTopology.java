@@ -19,8 +19,8 @@ final class FollowingTopology implements Topology {
     private static final URI NODE = URI.create("http://" + LOOPBACK + ":2381");
 
     private final String token;
-    private final Path folder;
-    private final boolean isBeside;
+    private final Path directory;
+    private final boolean isRelayPerMember;
     private final PeerCertificates certificates;
     private final Namespaces namespaces = new Namespaces();
     private final Map<String, Host> hosts = new HashMap<>();
@@ -29,16 +29,16 @@ final class FollowingTopology implements Topology {
     private final Map<String, MemberUrls> current = new LinkedHashMap<>();
     private int port = 11_380;
 
-    FollowingTopology(String token, Path folder, boolean isBeside, PeerCertificates certificates) {
+    FollowingTopology(String token, Path directory, boolean isRelayPerMember, PeerCertificates certificates) {
         this.token = token;
-        this.folder = folder;
-        this.isBeside = isBeside;
+        this.directory = directory;
+        this.isRelayPerMember = isRelayPerMember;
         this.certificates = certificates;
     }
 
     @Override
     public MemberUrls place(String name) {
-        Host host = hosts.computeIfAbsent(isBeside ? name : "all", namespaces::host);
+        Host host = hosts.computeIfAbsent(isRelayPerMember ? name : "all", namespaces::host);
         port++;
         return new MemberUrls(
                 name,
@@ -60,9 +60,10 @@ final class FollowingTopology implements Topology {
 
     @Override
     public void start(List<MemberUrls> members) {
-        if (isBeside) {
+        if (isRelayPerMember) {
             members.forEach(member -> current.put(member.name(), member));
-            members.forEach(member -> startBeside(member, List.of("--targets=" + member.name() + "=" + member.real())));
+            members.forEach(
+                    member -> startRelayFor(member, List.of("--targets=" + member.name() + "=" + member.real())));
             return;
         }
         String cluster = MemberUrls.named(members, MemberUrls::frontend);
@@ -74,23 +75,23 @@ final class FollowingTopology implements Topology {
 
     @Override
     public void add(MemberUrls member, String id, String clusterId) {
-        if (isBeside) {
+        if (isRelayPerMember) {
             relays.values().stream()
                     .filter(relay -> relay.process().isAlive())
                     .forEach(relay -> relay.putMember(id, member.name(), member.frontend(), "uplink", uplink(member)));
             current.put(member.name(), member);
-            startBeside(member, List.of()).awaitReady();
+            startRelayFor(member, List.of()).awaitReady();
         }
     }
 
-    private Relay startBeside(MemberUrls member, List<String> more) {
+    private Relay startRelayFor(MemberUrls member, List<String> extraOptions) {
         List<MemberUrls> others =
                 current.values().stream().filter(other -> !other.equals(member)).toList();
         List<String> options = new ArrayList<>(List.of(
                 "--local=" + member.name(),
                 "--listen-uplink=" + uplink(member),
                 "--uplinks=" + MemberUrls.named(others, this::uplink)));
-        options.addAll(more);
+        options.addAll(extraOptions);
         return start(member.name(), member.host(), options);
     }
 
@@ -98,11 +99,11 @@ final class FollowingTopology implements Topology {
         return url(member.host().address(), 2_480);
     }
 
-    private Relay start(String name, Host host, List<String> more) {
-        List<String> options = new ArrayList<>(more);
+    private Relay start(String name, Host host, List<String> extraOptions) {
+        List<String> options = new ArrayList<>(extraOptions);
         options.add("--target-port-offset=" + OFFSET);
         options.addAll(certificates.options("relay-" + name, LOOPBACK, host.address()));
-        Relay relay = new Relay(host, NODE, options, folder.resolve("relay-" + name));
+        Relay relay = new Relay(host, NODE, options, directory.resolve("relay-" + name));
         relays.put(name, relay);
         started.add(relay);
         return relay;
@@ -124,13 +125,13 @@ final class FollowingTopology implements Topology {
     }
 
     /** Returns whether each member has its own relay. */
-    boolean isBeside() {
-        return isBeside;
+    boolean isRelayPerMember() {
+        return isRelayPerMember;
     }
 
     /** Returns the relay in front of a member. */
     Relay relayOf(String member) {
-        return Objects.requireNonNull(relays.get(isBeside ? member : "all"), member);
+        return Objects.requireNonNull(relays.get(isRelayPerMember ? member : "all"), member);
     }
 
     private URI url(String host, int number) {
@@ -141,6 +142,6 @@ final class FollowingTopology implements Topology {
     public void close() {
         List<AutoCloseable> all = new ArrayList<>(started);
         all.add(namespaces);
-        Closing.all(all);
+        Closeables.closeAll(all);
     }
 }

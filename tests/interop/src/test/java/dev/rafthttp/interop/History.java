@@ -114,7 +114,7 @@ final class History implements AutoCloseable {
                 out.write(gson.toJson(each) + "\n");
             }
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw new UncheckedIOException("cannot write history to " + file, e);
         }
         return file;
     }
@@ -125,7 +125,7 @@ final class History implements AutoCloseable {
         threads.shutdown();
         try {
             if (!threads.awaitTermination(2 * TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IllegalStateException("the clients did not end");
+                throw new IllegalStateException("timed out waiting for history clients to stop");
             }
             for (Future<?> client : clients) {
                 // shutdown() canceled every client that had not failed.
@@ -134,7 +134,7 @@ final class History implements AutoCloseable {
                 }
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a client failed", e);
+            throw new IllegalStateException("history client failed", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             threads.shutdownNow();

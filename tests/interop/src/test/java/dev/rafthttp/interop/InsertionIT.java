@@ -26,23 +26,24 @@ import org.junit.jupiter.params.provider.EnumSource;
 class InsertionIT {
     private static final URI NODE = URI.create("http://127.0.0.1:2381");
 
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
 
     private final List<Relay> relays = new ArrayList<>();
 
     @ParameterizedTest
     @EnumSource(names = {"DIRECT_ON_ONE_HOST", "DIRECT_ON_HOSTS"})
-    void shouldPassTheCheckAndLoseNothingWhenThePlanIsFollowed(Topology.Form form) throws IOException {
+    void shouldInsertRelaysWithoutLosingWrites(Topology.Form form) throws IOException {
         AcknowledgedWrites written = new AcknowledgedWrites();
-        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, folder, EtcdCluster.PATIENT)) {
+        try (EtcdCluster cluster =
+                EtcdCluster.start(EtcdRelease.forTests(), form, directory, EtcdCluster.STABLE_LEADER_FLAGS)) {
             Path list = Files.writeString(
-                    folder.resolve("list.json"), cluster.etcdctl().run("member", "list", "-w", "json"));
+                    directory.resolve("list.json"), cluster.etcdctl().run("member", "list", "-w", "json"));
             String plan = Jvm.rafthttp(List.of("insert")).stdin(list).check();
             String[] steps = plan.replace("\\\n", "").split("\n\n", -1);
             try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "inserting")) {
                 startRelays(cluster, commands(steps[1]));
-                await().atMost(ClusterScenarios.PATIENCE).untilAsserted(() -> {
+                await().atMost(ClusterScenarios.TIMEOUT).untilAsserted(() -> {
                     Command.Result early = status(cluster.member("a"));
                     assertThat(early.stdout()).contains("b cannot be routed");
                     assertThat(early.status()).isEqualTo(3);
@@ -55,12 +56,12 @@ class InsertionIT {
                             .untilAsserted(() -> assertThat(status(member).stdout())
                                     .contains("No problems detected; the leader is"));
                 }
-                load.awaitMore(200, ClusterScenarios.PATIENCE);
+                load.awaitMore(200, ClusterScenarios.TIMEOUT);
             }
             cluster.assertSameHash();
-            Puts.assertKept(written, cluster.client(cluster.member("a")));
+            Puts.assertRetained(written, cluster.client(cluster.member("a")));
         } finally {
-            Closing.all(relays);
+            Closeables.closeAll(relays);
         }
     }
 
@@ -75,7 +76,8 @@ class InsertionIT {
     private void startRelays(EtcdCluster cluster, List<List<String>> commands) {
         for (List<String> words : commands) {
             Host host = cluster.members().get(relays.size()).urls().host();
-            relays.add(new Relay(host, NODE, words.subList(2, words.size()), folder.resolve("relay-" + host.name())));
+            relays.add(
+                    new Relay(host, NODE, words.subList(2, words.size()), directory.resolve("relay-" + host.name())));
         }
         relays.forEach(Relay::awaitReady);
     }
@@ -84,7 +86,7 @@ class InsertionIT {
         Iterator<EtcdMember> members = cluster.members().iterator();
         for (List<String> words : commands) {
             switch (words.get(0)) {
-                case "etcdctl" -> cluster.etcdctlUntilDone(words.subList(1, words.size()));
+                case "etcdctl" -> cluster.etcdctlWithRetry(words.subList(1, words.size()));
                 case "etcd" -> {
                     EtcdMember member = members.next();
                     member.process().kill();
@@ -92,9 +94,9 @@ class InsertionIT {
                 }
                 case "until" -> {
                     cluster.awaitHealthy();
-                    load.awaitMore(100, ClusterScenarios.PATIENCE);
+                    load.awaitMore(100, ClusterScenarios.TIMEOUT);
                 }
-                default -> throw new AssertionError("the plan has the unknown command " + words);
+                default -> throw new AssertionError("unknown command in plan: " + words);
             }
         }
     }
@@ -102,6 +104,6 @@ class InsertionIT {
     private static Command.Result status(EtcdMember member) {
         List<String> command = new ArrayList<>(member.urls().host().prefix());
         command.addAll(Jvm.rafthttp(List.of("status")).words());
-        return Command.of(command).timeout(ClusterScenarios.PATIENCE).run();
+        return Command.of(command).timeout(ClusterScenarios.TIMEOUT).run();
     }
 }

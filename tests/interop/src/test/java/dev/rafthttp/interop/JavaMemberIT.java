@@ -18,11 +18,11 @@ class JavaMemberIT extends JavaMemberInterop<EmbeddedFollower> {
 
     @Override
     EmbeddedFollower javaMember(String name, Founders founders) {
-        return new EmbeddedFollower(name, founders, ServerVersion.parse(release.version()), filesOf(name));
+        return new EmbeddedFollower(name, founders, ServerVersion.parse(release.version()), tlsFiles(name));
     }
 
     @Test
-    void shouldBeCountedAsAVoterWhenEitherEtcdMemberIsDown() {
+    void shouldKeepQuorumWhenEitherEtcdMemberIsDown() {
         assertThat(voters()).contains(java.id().toString()).hasSize(3);
         put(a, "all-up", 300, 64);
         put(b, "large", 3, 1_000_000);
@@ -30,13 +30,13 @@ class JavaMemberIT extends JavaMemberInterop<EmbeddedFollower> {
         awaitClusterVersion(release.clusterVersion());
 
         EtcdMember first = leader();
-        outlive(other(first), first, "follower-down");
+        assertQuorumWithout(other(first), first, "follower-down");
         EtcdMember second = leader();
-        outlive(second, other(second), "leader-down");
+        assertQuorumWithout(second, other(second), "leader-down");
         EtcdMember third = leader();
-        outlive(other(third), third, "other-down");
+        assertQuorumWithout(other(third), third, "other-down");
 
-        assertNoComplaint();
+        assertNoWarnings();
         assertThat(java.removals()).isEmpty();
     }
 }

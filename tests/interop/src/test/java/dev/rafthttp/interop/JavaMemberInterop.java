@@ -45,13 +45,13 @@ import org.junit.jupiter.api.io.TempDir;
  * @param <M> the Java member's implementation, embedded or behind a sidecar
  */
 abstract class JavaMemberInterop<M extends FollowerMember> {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String TOKEN = "java-member";
     /** Logged as warnings by etcd when a stream is attached or replaces a stream whose dial timed out. */
-    private static final Pattern NO_COMPLAINT = Pattern.compile("^(established|closed) TCP streaming connection");
+    private static final Pattern HARMLESS_WARNING = Pattern.compile("^(established|closed) TCP streaming connection");
 
     /** Logged when a restarted member is dialed before it has recovered its peer list from the log. */
-    private static final Pattern OF_A_RESTART = Pattern.compile("^failed to find remote peer in cluster");
+    private static final Pattern RESTART_WARNING = Pattern.compile("^failed to find remote peer in cluster");
 
     /** TLS files by member name. Empty if TLS is disabled. */
     private final Map<String, PeerTls> tls = new TreeMap<>();
@@ -61,8 +61,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     private final Set<EtcdMember> restarted = new HashSet<>();
     private final Instant begin = Instant.now();
 
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
 
     private Founders founders;
 
@@ -94,11 +94,11 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         java.start();
         List<String> bootstrap = new ArrayList<>(founders.options());
         bootstrap.addAll(etcdOptions());
-        a = etcd("a", cluster.get("a"), FreeUrls.next(), folder.resolve("a"), bootstrap);
-        b = etcd("b", cluster.get("b"), FreeUrls.next(), folder.resolve("b"), bootstrap);
+        a = etcd("a", cluster.get("a"), FreeUrls.next(), directory.resolve("a"), bootstrap);
+        b = etcd("b", cluster.get("b"), FreeUrls.next(), directory.resolve("b"), bootstrap);
         awaitHealthy(a, b);
         // Otherwise the leader may compact its log before it has probed the Java member's last index.
-        await("the first entries").atMost(PATIENCE).until(() -> java.committed() > 0);
+        await("first committed entry").atMost(TIMEOUT).until(() -> java.committed() > 0);
     }
 
     /** Allocates the peer URL of a new member, and its TLS files if it needs any. */
@@ -117,7 +117,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     }
 
     /** Returns a member's existing TLS files. Unlike {@link #tls}, never creates new ones. */
-    Optional<PeerTls> filesOf(String name) {
+    Optional<PeerTls> tlsFiles(String name) {
         return Optional.ofNullable(tls.get(name));
     }
 
@@ -138,18 +138,18 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         if (java != null) {
             all.add(java);
         }
-        Closing.all(all);
+        Closeables.closeAll(all);
     }
 
     /** The Java member never applies configuration changes, so its transport never learns of the new member. */
     @Test
     @Tag("etcd")
-    void shouldFollowLeaderWhenItMissedItsAddition() {
+    void shouldFollowLeaderWhenLeaderIsNotKnownPeer() {
         EtcdMember d = addVoter("d");
         String id = idOf(d);
-        retry("leadership of d", () -> etcdctl(leader()).run("move-leader", id));
+        retry("leadership transfer to d", () -> etcdctl(leader()).run("move-leader", id));
 
-        outlive(a, d, "unknown-leader");
+        assertQuorumWithout(a, d, "unknown-leader");
 
         propose("proposed", "to the unknown leader");
         assertThat(java.failures()).isEmpty();
@@ -163,19 +163,19 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         // etcd rejects membership changes until all members have been connected for 5 s.
         retry("addition of " + name, () -> etcdctl(a).run("member", "add", name, "--learner", "--peer-urls=" + url));
         // The new member exits if the peer that it queries does not list it yet.
-        await(name + " in the list of b")
-                .atMost(PATIENCE)
+        await("member b to list " + name)
+                .atMost(TIMEOUT)
                 .until(() -> etcdctl(b).run("member", "list").contains(url.toString()));
         List<String> bootstrap = new ArrayList<>(new Founders(cluster, TOKEN).options());
         bootstrap.add("--initial-cluster-state=existing");
-        EtcdMember added = etcd(name, url, FreeUrls.next(), folder.resolve(name), bootstrap);
+        EtcdMember added = etcd(name, url, FreeUrls.next(), directory.resolve(name), bootstrap);
         retry("promotion of " + name, () -> etcdctl(a).run("member", "promote", idOf(added)));
         return added;
     }
 
-    private static void retry(String what, Runnable command) {
-        await(what)
-                .atMost(PATIENCE)
+    private static void retry(String description, Runnable command) {
+        await(description)
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(200))
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .untilAsserted(command::run);
@@ -185,7 +185,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
      * Kills one etcd member, writes through the other, and restarts the first. The writes can commit only if the Java
      * member votes and acknowledges them.
      */
-    void outlive(EtcdMember killed, EtcdMember survivor, String prefix) {
+    void assertQuorumWithout(EtcdMember killed, EtcdMember survivor, String prefix) {
         killed.process().kill();
         awaitHealthy(survivor);
         int before = java.acknowledged();
@@ -194,50 +194,50 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
 
         assertThat(java.acknowledged() - before).as("entries acknowledged").isGreaterThanOrEqualTo(200);
         assertThat(java.leader()).isEqualTo(idOf(survivor));
-        assertDecodedWhatWasPut();
+        assertPutsApplied();
         restarted.add(killed);
         killed.restart();
         awaitHealthy(killed, survivor);
-        await("the same hash on both")
-                .atMost(PATIENCE)
+        await("matching hash on all etcd members")
+                .atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(hashes()).hasSize(1));
     }
 
     /** The Java member is never killed, so etcd must not log any warnings about it. */
-    void assertNoComplaint() {
-        assertThat(complaints()).isEmpty();
+    void assertNoWarnings() {
+        assertThat(warnings()).isEmpty();
         assertThat(java.failures()).isEmpty();
     }
 
     /** Returns the suspicious etcd log lines that mention the Java member. */
-    List<LogScan.Line> complaints() {
-        List<LogScan.Line> complaints = new ArrayList<>();
+    List<LogScan.Line> warnings() {
+        List<LogScan.Line> warnings = new ArrayList<>();
         members.forEach((name, member) -> LogScan.lines(name, member.log(), begin).stream()
                 .filter(line ->
                         line.isSuspicious() && line.text().contains(java.id().toString()))
-                .filter(line -> !NO_COMPLAINT.matcher(line.message()).find())
+                .filter(line -> !HARMLESS_WARNING.matcher(line.message()).find())
                 .filter(line -> !restarted.contains(member)
-                        || !OF_A_RESTART.matcher(line.message()).find())
-                .forEach(complaints::add));
-        return complaints;
+                        || !RESTART_WARNING.matcher(line.message()).find())
+                .forEach(warnings::add));
+        return warnings;
     }
 
-    void assertDecodedWhatWasPut() {
-        await("what the Java member decoded")
-                .atMost(PATIENCE)
+    void assertPutsApplied() {
+        await("Java member to apply all puts")
+                .atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(java.puts().equals(acknowledged))
-                        .as(() -> "whether the %d keys decoded are the %d put, and their values; %s; %s"
-                                .formatted(java.puts().size(), acknowledged.size(), java, saidOfJava()))
+                        .as(() -> "%d applied puts match %d acknowledged puts; %s; %s"
+                                .formatted(java.puts().size(), acknowledged.size(), java, logLinesAboutJava()))
                         .isTrue());
     }
 
     /** Returns all etcd log lines that mention the Java member. */
-    private String saidOfJava() {
-        StringBuilder said = new StringBuilder();
+    private String logLinesAboutJava() {
+        StringBuilder lines = new StringBuilder();
         members.forEach((name, member) -> LogScan.lines(name, member.log(), begin).stream()
                 .filter(line -> line.text().contains(java.id().toString()))
-                .forEach(line -> said.append('\n').append(line)));
-        return said.toString();
+                .forEach(line -> lines.append('\n').append(line)));
+        return lines.toString();
     }
 
     /** Puts {@code count} keys. Retries the whole batch if any put fails, for example after a spurious election. */
@@ -248,8 +248,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         }
         acknowledged.putAll(pairs);
         try (Client client = Client.builder().endpoints(through.urls().client()).build()) {
-            await("puts of " + prefix)
-                    .atMost(PATIENCE)
+            await("puts with prefix " + prefix)
+                    .atMost(TIMEOUT)
                     .pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(200))
                     .ignoreExceptionsInstanceOf(ExecutionException.class)
@@ -257,7 +257,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
                         CompletableFuture<?>[] puts = pairs.entrySet().stream()
                                 .map(pair -> client.getKVClient().put(bytes(pair.getKey()), bytes(pair.getValue())))
                                 .toArray(CompletableFuture[]::new);
-                        CompletableFuture.allOf(puts).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                        CompletableFuture.allOf(puts).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                         return true;
                     });
         }
@@ -266,18 +266,17 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     /** Proposes a put from the Java member, retrying until it commits because proposals may be dropped. */
     void propose(String key, String value) {
         acknowledged.put(key, value);
-        repeatUntil(
-                "the put that was proposed", () -> value.equals(java.puts().get(key)), () -> java.propose(key, value));
+        repeatUntil("proposed put to commit", () -> value.equals(java.puts().get(key)), () -> java.propose(key, value));
     }
 
     /** Requests a read index from the Java member, retrying until the leader responds. */
-    void askForReadIndex() {
-        repeatUntil("the index for a read", () -> java.readIndex() > 0, java::askForReadIndex);
+    void requestReadIndex() {
+        repeatUntil("read index response", () -> java.readIndex() > 0, java::requestReadIndex);
     }
 
-    private static void repeatUntil(String what, BooleanSupplier isDone, Runnable send) {
-        await(what)
-                .atMost(PATIENCE)
+    private static void repeatUntil(String description, BooleanSupplier isDone, Runnable send) {
+        await(description)
+                .atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(200))
                 .until(() -> {
@@ -294,7 +293,7 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     }
 
     /** Clears the expected puts. The Java member does not decode puts that it receives in a snapshot. */
-    void forgetPuts() {
+    void clearExpectedPuts() {
         acknowledged.clear();
     }
 
@@ -302,12 +301,12 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return ByteSequence.from(text, StandardCharsets.UTF_8);
     }
 
-    private void awaitHealthy(EtcdMember... those) {
+    private void awaitHealthy(EtcdMember... targets) {
         Etcdctl etcdctl = new Etcdctl(
                 release,
-                List.of(those).stream().map(each -> each.urls().client()).toList());
-        await("health")
-                .atMost(PATIENCE)
+                List.of(targets).stream().map(each -> each.urls().client()).toList());
+        await("members to become healthy")
+                .atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(Command.FailedException.class)
                 .until(() -> {
                     etcdctl.run("endpoint", "health", "--command-timeout=2s");
@@ -319,12 +318,12 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     void awaitClusterVersion(String version) {
         HttpClient http = HttpClient.newHttpClient();
         for (EtcdMember member : members.values()) {
-            HttpRequest ask = HttpRequest.newBuilder(member.urls().client().resolve("/version"))
+            HttpRequest request = HttpRequest.newBuilder(member.urls().client().resolve("/version"))
                     .build();
-            await("the cluster's version")
-                    .atMost(PATIENCE)
+            await("cluster version " + version)
+                    .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(
-                                    http.send(ask, BodyHandlers.ofString()).body())
+                                    http.send(request, BodyHandlers.ofString()).body())
                             .contains("\"etcdcluster\":\"" + version + "\""));
         }
     }
@@ -342,10 +341,13 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
     }
 
     EtcdMember leader() {
-        return await("a leader").atMost(PATIENCE).ignoreExceptions().until(this::leaderNow, found -> found != null);
+        return await("leader election")
+                .atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(this::currentLeader, found -> found != null);
     }
 
-    private EtcdMember leaderNow() {
+    private EtcdMember currentLeader() {
         for (EtcdMember member : members.values()) {
             if (idOf(member).equals(hex(status(member), "leader"))) {
                 return member;
@@ -363,8 +365,8 @@ abstract class JavaMemberInterop<M extends FollowerMember> {
         return status(member).getAsJsonObject("header").get("revision").getAsLong();
     }
 
-    private static String hex(JsonObject of, String field) {
-        return Long.toHexString(of.get(field).getAsBigInteger().longValue());
+    private static String hex(JsonObject json, String field) {
+        return Long.toHexString(json.get(field).getAsBigInteger().longValue());
     }
 
     private JsonObject status(EtcdMember member) {

@@ -29,36 +29,36 @@ class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
      */
     private static final Pattern REJECTED = Pattern.compile("rejected connection(?!.*i/o timeout)");
 
-    private static final Pattern CUT = Pattern.compile("connection reset by peer|broken pipe|EOF");
+    private static final Pattern DISCONNECTED = Pattern.compile("connection reset by peer|broken pipe|EOF");
 
     private final TestCa ca = new TestCa("ca");
 
     @Override
     Optional<PeerTls> tls(String name) {
-        return Optional.of(ca.mutual(folder, "tls-" + name, "127.0.0.1").withRenewal(Duration.ofSeconds(4)));
+        return Optional.of(ca.mutual(directory, "tls-" + name, "127.0.0.1").withRenewal(Duration.ofSeconds(4)));
     }
 
     @Override
     EmbeddedFollower javaMember(String name, Founders founders) {
-        return new EmbeddedFollower(name, founders, ServerVersion.parse(release.version()), filesOf(name));
+        return new EmbeddedFollower(name, founders, ServerVersion.parse(release.version()), tlsFiles(name));
     }
 
     @Test
-    void shouldBeCountedAsAVoterWhenAllVerifyEachOther() throws Exception {
+    void shouldKeepQuorumWithMutualTls() throws Exception {
         assertThat(voters()).contains(java.id().toString()).hasSize(3);
         put(a, "all-up", 300, 64);
         put(b, "large", 3, 1_000_000);
-        assertDecodedWhatWasPut();
+        assertPutsApplied();
 
         EtcdMember leader = leader();
         EtcdMember follower = other(leader);
         assertThat(rejected(leader)).isEmpty();
-        outlive(follower, leader, "follower-down");
+        assertQuorumWithout(follower, leader, "follower-down");
 
-        assertNoComplaint();
+        assertNoWarnings();
         assertThat(rejected(follower)).isEmpty();
         // The follower may have been killed during a handshake.
-        assertThat(rejected(leader)).allMatch(CUT.asPredicate());
+        assertThat(rejected(leader)).allMatch(DISCONNECTED.asPredicate());
         await().untilAsserted(() -> assertThat(java.status().peers()).hasSize(2).allSatisfy(peer -> {
             assertThat(peer.urls().get(0).getScheme()).isEqualTo("https");
             assertThat(peer.lanes().get(Lane.MESSAGE).attached()).isTrue();
@@ -68,15 +68,15 @@ class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
     }
 
     @Test
-    void shouldRenewTheStreamsOfBothDirectionsWhenItGetsANewCertificate() {
-        awaitFourStreamsOfEachMember(Instant.EPOCH);
+    void shouldReopenAllStreamsWhenCertificateIsRenewed() {
+        awaitStreamsEstablished(Instant.EPOCH);
         Instant renewed = Instant.now();
 
-        ca.mutual(folder, "tls-c", "127.0.0.1");
+        ca.mutual(directory, "tls-c", "127.0.0.1");
 
-        awaitFourStreamsOfEachMember(renewed);
+        awaitStreamsEstablished(renewed);
         put(a, "renewed", 100, 64);
-        assertDecodedWhatWasPut();
+        assertPutsApplied();
     }
 
     private static List<String> rejected(EtcdMember member) throws IOException {
@@ -85,7 +85,7 @@ class JavaMemberTlsIT extends JavaMemberInterop<EmbeddedFollower> {
                 .toList();
     }
 
-    private void awaitFourStreamsOfEachMember(Instant since) {
+    private void awaitStreamsEstablished(Instant since) {
         for (EtcdMember member : List.of(a, b)) {
             await().atMost(Duration.ofMinutes(2))
                     .untilAsserted(() -> assertThat(LogScan.lines(member.name(), member.log(), since))

@@ -28,19 +28,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 class KubernetesIT {
     private static final int PODS = 300;
-    private static final Duration PATIENCE = Duration.ofMinutes(8);
+    private static final Duration TIMEOUT = Duration.ofMinutes(8);
 
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
 
     @Test
     @Timeout(1200)
-    void shouldDecodeAllAndLoseNothingWhenKubernetesStartsAndRollsPods() throws IOException {
+    void shouldKeepWritesWhenRelayIsKilledUnderKubernetesLoad() throws IOException {
         try (EtcdCluster etcd = EtcdCluster.start(
                 EtcdRelease.forTests(),
                 Topology.Form.RELAY_EACH_TLS_ZSTD,
-                folder.resolve("etcd"),
-                EtcdCluster.PATIENT)) {
+                directory.resolve("etcd"),
+                EtcdCluster.STABLE_LEADER_FLAGS)) {
             JsonObject summary = runWorkload(etcd);
 
             System.out.println(summary);
@@ -55,7 +55,7 @@ class KubernetesIT {
 
     private JsonObject runWorkload(EtcdCluster etcd) throws IOException {
         Host host = etcd.member("a").urls().host();
-        Path work = Folders.made(folder.resolve("kubernetes"));
+        Path work = TestDirectories.create(directory.resolve("kubernetes"));
         String script = Checkout.resolve("tests/interop/kubernetes/workload.py").toString();
         try (ControlPlane kubernetes = new ControlPlane(host, etcd, work)) {
             kubernetes.start();
@@ -74,7 +74,7 @@ class KubernetesIT {
                 awaitProbes(workload, work);
 
                 Files.createFile(work.resolve("end"));
-                assertThat(workload.awaitExit(PATIENCE)).as(workload::output).isZero();
+                assertThat(workload.awaitExit(TIMEOUT)).as(workload::output).isZero();
             }
         }
         return JsonParser.parseString(Files.readString(work.resolve("summary.json")))
@@ -89,7 +89,7 @@ class KubernetesIT {
     }
 
     private static void awaitWorkload(ChildProcess workload, Callable<Boolean> condition) {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(500))
                 .failFast(() ->
                         assertThat(workload.isAlive()).as(workload::output).isTrue())
@@ -106,8 +106,8 @@ class KubernetesIT {
                 .filter(encoding -> encoding.has("compression"))
                 .toList();
         System.out.printf(
-                "%s: %d messages, %d undecodable; %d bytes became %d%n",
-                relay.folder().getFileName(),
+                "%s: %d messages, %d undecodable; compressed %d bytes to %d%n",
+                relay.directory().getFileName(),
                 counts.flows().values().stream().mapToLong(RelayStatus.Flow::in).sum(),
                 counts.undecodable(),
                 sum(encodings, "bytesBefore"),

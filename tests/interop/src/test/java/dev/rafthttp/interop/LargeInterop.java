@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 /** Scenarios with large values and snapshots. Also checks that the relays account for every message. */
 abstract class LargeInterop extends ClusterScenarios {
     /** Exceeds the 5,000 entries that a leader retains for slow followers. */
-    private static final int MORE_THAN_A_LEADER_KEEPS = 6_000;
+    private static final int PUTS_TO_FORCE_SNAPSHOT = 6_000;
 
-    private static final Pattern ENDED_FOR_RENEWAL = Pattern.compile("so that it dials again");
-    private static final Pattern LATE_DIAL =
+    private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that it dials again");
+    private static final Pattern DIAL_TIMEOUT =
             Pattern.compile("did not (respond|accept) within|not opened again|(?i:timeout)");
 
     LargeInterop(Topology.Form form) {
@@ -29,7 +29,7 @@ abstract class LargeInterop extends ClusterScenarios {
 
     @Test
     @Order(20)
-    void shouldStoreAMegabyteWhenOneValueIsThatLarge() {
+    void shouldReplicateOneMegabyteValue() {
         for (EtcdMember member : cluster.members()) {
             Puts.complete(cluster, List.of(member), written, "megabyte/" + member.name(), 1, 1 << 20);
         }
@@ -38,52 +38,52 @@ abstract class LargeInterop extends ClusterScenarios {
     /** Must run before any other snapshot is sent, because etcd then suspends log compaction for 30 s. */
     @Test
     @Order(48)
-    void shouldCatchUpWhenAFollowerNeedsASnapshot() {
+    void shouldCatchUpWhenFollowerNeedsSnapshot() {
         EtcdMember follower = cluster.followers().get(0);
         List<EtcdMember> others = new ArrayList<>(cluster.members());
         others.remove(follower);
-        audit.breaks(follower);
+        audit.markDisrupted(follower);
         // The follower has no peers while it restores the snapshot.
-        audit.expects("failed to find remote peer in cluster");
+        audit.allow("failed to find remote peer in cluster");
         follower.process().kill();
-        Puts.complete(cluster, others, written, "snapshot", MORE_THAN_A_LEADER_KEEPS, 1_000);
+        Puts.complete(cluster, others, written, "snapshot", PUTS_TO_FORCE_SNAPSHOT, 1_000);
 
         follower.restart();
 
         cluster.awaitHealthy();
         cluster.assertSameHash();
         assertThat(audit.lines())
-                .as("the leader sends a snapshot")
+                .as("leader sent a snapshot")
                 .anyMatch(line -> line.message().equals("sent database snapshot to writer"))
-                .as("the follower applies it")
+                .as("follower applied the snapshot")
                 .anyMatch(line ->
                         line.member().equals(follower.name()) && line.message().equals("applied snapshot"));
     }
 
     /** Renews the relay certificates under load, and checks that no member marks a peer as inactive. */
-    final void renewTheCertificatesOfRelays() {
+    final void renewRelayCertificatesUnderLoad() {
         // etcd logs these even when a stream is closed cleanly or replaced.
-        audit.expects("(lost|closed|established) TCP streaming connection");
+        audit.allow("(lost|closed|established) TCP streaming connection");
         int members = cluster.members().size();
         int streams = 2 * members * (members - 1);
-        long lateDials = loggedByRelays(LATE_DIAL);
+        long dialTimeouts = loggedByRelays(DIAL_TIMEOUT);
 
         try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "renewed")) {
             awaitPuts(load, 100);
-            cluster.topology().certificates().renewThoseOfRelays();
-            await().atMost(PATIENCE.plus(PeerTls.DEFAULT_RENEWAL))
-                    .until(() -> loggedByRelays(ENDED_FOR_RENEWAL) >= streams);
-            await("the writer and the reader of each stream to have a new one")
-                    .atMost(PATIENCE)
+            cluster.topology().certificates().renewRelayCertificates();
+            await().atMost(TIMEOUT.plus(PeerTls.DEFAULT_RENEWAL))
+                    .until(() -> loggedByRelays(CLOSED_FOR_RENEWAL) >= streams);
+            await("both ends of every stream to reconnect")
+                    .atMost(TIMEOUT)
                     .until(() -> audit.lines().stream()
                                     .filter(line -> line.message().startsWith("established TCP streaming connection"))
                                     .count()
                             >= 2L * streams);
             awaitPuts(load, 100);
         }
-        if (loggedByRelays(LATE_DIAL) > lateDials) {
+        if (loggedByRelays(DIAL_TIMEOUT) > dialTimeouts) {
             // A relay's dial timed out on a busy machine, but etcd may already have accepted the stream.
-            cluster.members().forEach(audit::breaks);
+            cluster.members().forEach(audit::markDisrupted);
         }
     }
 
@@ -94,11 +94,11 @@ abstract class LargeInterop extends ClusterScenarios {
     }
 
     @AfterEach
-    void holdTheRelaysToTheirAccounts() {
+    void assertRelayInvariants() {
         if (hasFailed()) {
             return;
         }
-        whenAtRest(status -> {
+        awaitRelayStatus(status -> {
             assertThat(status.undecodable())
                     .as("decode errors and corrupt streams")
                     .isZero();
@@ -118,11 +118,11 @@ abstract class LargeInterop extends ClusterScenarios {
     }
 
     /** Polls until the assertion holds. The counters balance only between heartbeats, when nothing is in flight. */
-    final void whenAtRest(Consumer<RelayStatus> holds) {
-        await("the relays' accounts to balance")
-                .atMost(PATIENCE)
+    final void awaitRelayStatus(Consumer<RelayStatus> assertion) {
+        await("relay counters to balance")
+                .atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(30))
-                .untilAsserted(() -> assertThat(relayStatuses()).allSatisfy(holds));
+                .untilAsserted(() -> assertThat(relayStatuses()).allSatisfy(assertion));
     }
 
     /** Returns the status of each running relay, or an empty list in a direct topology. */

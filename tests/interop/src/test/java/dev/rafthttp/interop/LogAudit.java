@@ -16,33 +16,33 @@ import java.util.stream.Collectors;
  */
 final class LogAudit {
     private final EtcdCluster cluster;
-    private final long silentBefore;
-    private final long lateBefore;
+    private final long initialStreamTimeouts;
+    private final long initialRequestTimeouts;
     private final Instant since = Instant.now();
     private final Map<String, EtcdMember> audited = new LinkedHashMap<>();
-    private final Explanations explanations = new Explanations();
+    private final ExpectedWarnings expectedWarnings = new ExpectedWarnings();
 
     LogAudit(EtcdCluster cluster) {
         this.cluster = cluster;
         cluster.members().forEach(member -> audited.put(member.name(), member));
-        silentBefore = cluster.silentStreams();
-        lateBefore = lateRequests();
+        initialStreamTimeouts = cluster.streamTimeouts();
+        initialRequestTimeouts = requestTimeouts();
     }
 
     /** Declares that the scenario is about to disrupt a member or its connections. */
-    void breaks(EtcdMember member) {
+    void markDisrupted(EtcdMember member) {
         audited.put(member.name(), member);
-        explanations.breaks(member.name(), cluster.idOf(member));
+        expectedWarnings.markDisrupted(member.name(), cluster.idOf(member));
     }
 
     /** Allows matching lines from any member. Use only for lines that also occur without relays. */
-    void expects(String linePattern) {
-        explanations.expects(linePattern);
+    void allow(String linePattern) {
+        expectedWarnings.allow(linePattern);
     }
 
     /** Allows matching lines from the given member only. */
-    void expectsOf(EtcdMember member, String linePattern) {
-        explanations.expectsOf(member.name(), linePattern);
+    void allowFrom(EtcdMember member, String linePattern) {
+        expectedWarnings.allowFrom(member.name(), linePattern);
     }
 
     /** Returns the lines that all audited members have logged since the scenario started. */
@@ -52,33 +52,33 @@ final class LogAudit {
                 .toList();
     }
 
-    void assertAllExplained() {
-        if (cluster.silentStreams() > silentBefore) {
+    void assertNoUnexpectedWarnings() {
+        if (cluster.streamTimeouts() > initialStreamTimeouts) {
             // A relay that is starved of CPU for a second times out, which looks like a relay crash to etcd.
-            cluster.members().forEach(this::breaks);
+            cluster.members().forEach(this::markDisrupted);
         }
-        if (lateRequests() > lateBefore) {
-            expects("failed to (get cluster response|get version|reach the peer URL).*EOF");
+        if (requestTimeouts() > initialRequestTimeouts) {
+            allow("failed to (get cluster response|get version|reach the peer URL).*EOF");
         }
-        Set<LogScan.Line> unexplained = new LinkedHashSet<>();
+        Set<LogScan.Line> unexpected = new LinkedHashSet<>();
         for (LogScan.Line line : lines()) {
-            if (line.isSuspicious() && !explanations.hold(line)) {
-                unexplained.add(line);
+            if (line.isSuspicious() && !expectedWarnings.matches(line)) {
+                unexpected.add(line);
             }
         }
-        assertThat(unexplained)
-                .as(() -> "suspicious lines in etcd's logs that breaking %s does not explain%n%s%n"
-                        .formatted(explanations.broken(), warningsOfRelays()))
+        assertThat(unexpected)
+                .as(() -> "unexpected etcd log lines (disrupted members: %s)%n%s%n"
+                        .formatted(expectedWarnings.disrupted(), relayWarnings()))
                 .isEmpty();
     }
 
-    private long lateRequests() {
+    private long requestTimeouts() {
         return cluster.topology().relays().stream()
-                .mapToLong(Relay::lateRequests)
+                .mapToLong(Relay::requestTimeouts)
                 .sum();
     }
 
-    private String warningsOfRelays() {
+    private String relayWarnings() {
         return cluster.topology().relays().stream().map(Relay::lastWarnings).collect(Collectors.joining("\n"));
     }
 }

@@ -26,11 +26,12 @@ final class LogScan {
         /** Returns whether the line indicates a network failure, data corruption or a bug. */
         boolean isSuspicious() {
             return !isNoise()
-                    && (LOUD.contains(level) || TROUBLE.matcher(message).find());
+                    && (WARNING_LEVELS.contains(level)
+                            || FAILURE_KEYWORDS.matcher(message).find());
         }
 
         private boolean isNoise() {
-            return OF_RAFT.matcher(text).find() && level.equals("info")
+            return RAFT_LOGGER.matcher(text).find() && level.equals("info")
                     || NOISE.matcher(message).find()
                     || IDENTITY_CHECK.matcher(text).find();
         }
@@ -41,9 +42,9 @@ final class LogScan {
         }
     }
 
-    private static final Set<String> LOUD = Set.of("warn", "error", "dpanic", "panic", "fatal");
+    private static final Set<String> WARNING_LEVELS = Set.of("warn", "error", "dpanic", "panic", "fatal");
 
-    private static final Pattern TROUBLE = Pattern.compile(
+    private static final Pattern FAILURE_KEYWORDS = Pattern.compile(
             "failed|lost|mismatch|panic|dropped|ignored|rejected|rejecting|inactive|unhealthy|unexpected|not compatible"
                     + "|incompatib|timed out",
             Pattern.CASE_INSENSITIVE);
@@ -70,7 +71,7 @@ final class LogScan {
             "failed to find remote peer in cluster.*\"local-member-id\":\"(\\w+)\".*\"remote-peer-id-from\":\"\\1\"");
 
     /** Raft's lines are identified by source file up to etcd 3.5, and by logger name in later versions. */
-    private static final Pattern OF_RAFT = Pattern.compile("\"caller\":\"raft/|\"logger\":\"raft\"");
+    private static final Pattern RAFT_LOGGER = Pattern.compile("\"caller\":\"raft/|\"logger\":\"raft\"");
 
     private LogScan() {}
 
@@ -80,7 +81,7 @@ final class LogScan {
         try {
             for (String text : Files.readAllLines(log)) {
                 if (text.startsWith("{") && text.endsWith("}")) {
-                    Line line = parsed(member, text);
+                    Line line = parse(member, text);
                     if (!line.at().isBefore(since)) {
                         lines.add(line);
                     }
@@ -89,12 +90,12 @@ final class LogScan {
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot read the log of member " + member + ", " + log, e);
+            throw new UncheckedIOException("cannot read log file " + log + " of member " + member, e);
         }
         return lines;
     }
 
-    private static Line parsed(String member, String text) {
+    private static Line parse(String member, String text) {
         try {
             JsonObject json = JsonParser.parseString(text).getAsJsonObject();
             return new Line(
@@ -105,7 +106,7 @@ final class LogScan {
                     json.get("msg").getAsString(),
                     text);
         } catch (JsonSyntaxException e) {
-            throw new IllegalStateException("no line of etcd's log: " + text, e);
+            throw new IllegalStateException("malformed etcd log line: " + text, e);
         }
     }
 }

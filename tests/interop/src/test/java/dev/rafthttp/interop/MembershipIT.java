@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Changes the membership with etcdctl while clients are writing. Relays are given only a new member's uplink URL. */
 @Tag("etcd")
 class MembershipIT {
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
 
     static Stream<Arguments> clusters() {
         List<String> versions = EtcdRelease.versions();
@@ -37,27 +37,27 @@ class MembershipIT {
 
     @ParameterizedTest
     @MethodSource("clusters")
-    void shouldLoseNothingWhenALearnerIsAddedAndPromotedAUrlChangesAndTheLeaderIsRemoved(
-            String version, Topology.Form form) {
+    void shouldKeepWritesWhenMembershipChangesUnderLoad(String version, Topology.Form form) {
         AcknowledgedWrites written = new AcknowledgedWrites();
-        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.of(version), form, folder, EtcdCluster.PATIENT)) {
+        try (EtcdCluster cluster =
+                EtcdCluster.start(EtcdRelease.of(version), form, directory, EtcdCluster.STABLE_LEADER_FLAGS)) {
             EtcdMember leaving = cluster.leader();
-            List<EtcdMember> staying = cluster.members().stream()
+            List<EtcdMember> remaining = cluster.members().stream()
                     .filter(member -> member != leaving)
                     .toList();
-            try (WriteLoad load = Puts.start(cluster, staying, written, "changing")) {
+            try (WriteLoad load = Puts.start(cluster, remaining, written, "changing")) {
                 EtcdMember added = cluster.addLearner("d");
                 awaitRelays(cluster, load, Set.of(added));
 
                 cluster.promote(added);
                 awaitRelays(cluster, load, Set.of());
 
-                cluster.changePeerUrl(staying.get(0));
+                cluster.changePeerUrl(remaining.get(0));
                 awaitRelays(cluster, load, Set.of());
 
                 cluster.remove(leaving);
-                assertThat(leaving.process().endsWithin(ClusterScenarios.PATIENCE))
-                        .as("whether the removed member ended by itself")
+                assertThat(leaving.process().endsWithin(ClusterScenarios.TIMEOUT))
+                        .as("removed member exited")
                         .isTrue();
                 awaitRelays(cluster, load, Set.of());
 
@@ -70,16 +70,16 @@ class MembershipIT {
             }
             cluster.awaitHealthy();
             cluster.assertSameHash();
-            Puts.assertKept(written, cluster.client(cluster.member("d")));
+            Puts.assertRetained(written, cluster.client(cluster.member("d")));
             for (Relay relay : cluster.topology().relays()) {
                 assertThat(RelayStatus.of(relay.status()).undecodable()).isZero();
                 if (form == Topology.Form.FOLLOWING_RELAY) {
-                    assertThat(relay.folder().resolve("members.json"))
-                            .as("the changes through the API")
+                    assertThat(relay.directory().resolve("members.json"))
+                            .as("state file for API changes")
                             .doesNotExist();
                 }
             }
-            System.out.printf("etcd %s, %s: all %d acknowledged puts are kept%n", version, form, written.size());
+            System.out.printf("etcd %s, %s: verified %d acknowledged puts%n", version, form, written.size());
         }
     }
 
@@ -90,7 +90,7 @@ class MembershipIT {
                         describe(member.name(), "[\"" + member.urls().frontend() + "\"]", learners.contains(member)))
                 .toList();
         for (Relay relay : cluster.topology().relays()) {
-            await().atMost(ClusterScenarios.PATIENCE)
+            await().atMost(ClusterScenarios.TIMEOUT)
                     .pollInterval(Duration.ofMillis(250))
                     .untilAsserted(() -> {
                         JsonObject status = relay.status();
@@ -108,10 +108,10 @@ class MembershipIT {
                                 .isEmpty();
                     });
         }
-        load.awaitMore(200, ClusterScenarios.PATIENCE);
+        load.awaitMore(200, ClusterScenarios.TIMEOUT);
     }
 
     private static String describe(String name, Object frontends, boolean isLearner) {
-        return name + " at " + frontends + (isLearner ? ", a learner" : "");
+        return name + " at " + frontends + (isLearner ? " (learner)" : "");
     }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>The bridge has its own namespace, which keeps it clear of the machine's packet filter.
  */
 final class Namespaces implements AutoCloseable {
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     /** A subnet of 198.18.0.0/15, which is reserved for benchmarks and never routed (RFC 2544). */
     private static final String SUBNET = "198.18.%d.%d";
@@ -23,7 +23,7 @@ final class Namespaces implements AutoCloseable {
 
     private final String tag;
     private final int subnet;
-    private final List<String> made = new ArrayList<>();
+    private final List<String> created = new ArrayList<>();
     private final Thread deleteAtExit = new Thread(this::delete, "delete-namespaces");
     private int hosts;
 
@@ -76,9 +76,9 @@ final class Namespaces implements AutoCloseable {
     }
 
     private synchronized void delete() {
-        List<String> all = List.copyOf(made);
-        made.clear();
-        Closing.all(all.stream()
+        List<String> all = List.copyOf(created);
+        created.clear();
+        Closeables.closeAll(all.stream()
                 .map(namespace -> (AutoCloseable) () -> ip("netns del " + namespace))
                 .toList());
     }
@@ -93,7 +93,7 @@ final class Namespaces implements AutoCloseable {
 
     private synchronized void create(String namespace) {
         ip("netns add " + namespace);
-        made.add(namespace);
+        created.add(namespace);
         in(namespace, "link set lo up");
     }
 
@@ -104,6 +104,6 @@ final class Namespaces implements AutoCloseable {
     private static void ip(String arguments) {
         List<String> command = new ArrayList<>(List.of("ip"));
         command.addAll(List.of(arguments.split(" ")));
-        Command.of(command).timeout(LIMIT).check();
+        Command.of(command).timeout(TIMEOUT).check();
     }
 }

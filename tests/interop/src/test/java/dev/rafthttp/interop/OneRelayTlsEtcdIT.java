@@ -16,7 +16,7 @@ class OneRelayTlsEtcdIT extends LargeInterop {
 
     @Test
     @Order(30)
-    void shouldStayActiveWhenRelaysGetNewCertificates() {
-        renewTheCertificatesOfRelays();
+    void shouldKeepPeersActiveWhenRelayCertificatesAreRenewed() {
+        renewRelayCertificatesUnderLoad();
     }
 }

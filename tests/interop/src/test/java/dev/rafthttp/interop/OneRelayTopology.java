@@ -13,16 +13,16 @@ final class OneRelayTopology implements Topology {
     private static final String LOOPBACK = "127.0.0.1";
 
     private final String token;
-    private final Path folder;
+    private final Path directory;
     private final PeerCertificates certificates;
-    private final List<String> more;
+    private final List<String> extraOptions;
     private final List<Relay> relays = new ArrayList<>();
 
-    /** @param more additional relay options */
-    OneRelayTopology(String token, Path folder, PeerCertificates certificates, String... more) {
-        this.more = List.of(more);
+    /** @param extraOptions additional relay options */
+    OneRelayTopology(String token, Path directory, PeerCertificates certificates, String... extraOptions) {
+        this.extraOptions = List.of(extraOptions);
         this.token = token;
-        this.folder = folder;
+        this.directory = directory;
         this.certificates = certificates;
     }
 
@@ -56,19 +56,19 @@ final class OneRelayTopology implements Topology {
                 "--initial-cluster=" + MemberUrls.named(members, MemberUrls::frontend),
                 "--initial-cluster-token=" + token,
                 "--targets=" + MemberUrls.named(members, MemberUrls::real)));
-        options.addAll(certificates.optionsOfRelay("relay", LOOPBACK));
-        options.addAll(more);
-        relays.add(new Relay(Host.MACHINE, FreeUrls.next(), options, folder.resolve("relay")));
+        options.addAll(certificates.relayOptions("relay", LOOPBACK));
+        options.addAll(extraOptions);
+        relays.add(new Relay(Host.MACHINE, FreeUrls.next(), options, directory.resolve("relay")));
     }
 
     @Override
     public void add(MemberUrls member, String id, String clusterId) {
-        tell(member, id);
+        putMember(member, id);
     }
 
     @Override
     public void update(MemberUrls member, String id) {
-        tell(member, id);
+        putMember(member, id);
     }
 
     @Override
@@ -83,10 +83,10 @@ final class OneRelayTopology implements Topology {
 
     @Override
     public void close() {
-        Closing.all(relays);
+        Closeables.closeAll(relays);
     }
 
-    private void tell(MemberUrls member, String id) {
+    private void putMember(MemberUrls member, String id) {
         relays.get(0).putMember(id, member.name(), member.frontend(), "target", member.real());
     }
 }

@@ -15,17 +15,18 @@ final class PeerCertificates {
     static final PeerCertificates NONE = new PeerCertificates(Optional.empty(), Path.of(""));
 
     private final Optional<TestCa> ca;
-    private final Path folder;
-    private final Map<String, String[]> hostsOfRelays = new HashMap<>();
+    private final Path directory;
+    private final Map<String, String[]> relayHosts = new HashMap<>();
 
-    private PeerCertificates(Optional<TestCa> ca, Path folder) {
+    private PeerCertificates(Optional<TestCa> ca, Path directory) {
         this.ca = ca;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     /** Creates a CA that stores certificates under the given directory. */
-    static PeerCertificates in(Path folder) {
-        return new PeerCertificates(Optional.of(new TestCa("interop")), Folders.made(folder.resolve("certificates")));
+    static PeerCertificates in(Path directory) {
+        return new PeerCertificates(
+                Optional.of(new TestCa("interop")), TestDirectories.create(directory.resolve("certificates")));
     }
 
     /** Returns the URL with the https scheme if TLS is enabled, and unchanged otherwise. */
@@ -40,7 +41,7 @@ final class PeerCertificates {
      */
     List<String> options(String process, String... hosts) {
         return ca.map(issuer -> {
-                    PeerTls files = issuer.mutual(folder, process, hosts);
+                    PeerTls files = issuer.mutual(directory, process, hosts);
                     return List.of(
                             "--peer-cert-file=" + files.certFile(),
                             "--peer-key-file=" + files.keyFile(),
@@ -50,16 +51,16 @@ final class PeerCertificates {
                 .orElse(List.of());
     }
 
-    /** Like {@link #options}, but also registers the relay for {@link #renewThoseOfRelays}. */
-    List<String> optionsOfRelay(String process, String... hosts) {
+    /** Like {@link #options}, but also registers the relay for {@link #renewRelayCertificates}. */
+    List<String> relayOptions(String process, String... hosts) {
         if (ca.isPresent()) {
-            hostsOfRelays.put(process, hosts);
+            relayHosts.put(process, hosts);
         }
         return options(process, hosts);
     }
 
     /** Issues a new key and certificate to each relay. */
-    void renewThoseOfRelays() {
-        hostsOfRelays.forEach((process, hosts) -> ca.orElseThrow().mutual(folder, process, hosts));
+    void renewRelayCertificates() {
+        relayHosts.forEach((process, hosts) -> ca.orElseThrow().mutual(directory, process, hosts));
     }
 }

@@ -10,9 +10,9 @@ import java.time.Duration;
 
 /** Checks a {@link History} with the Go program in {@code tests/interop/linearizable}, which is built on demand. */
 final class Porcupine {
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    private static final String LINEARIZABLE = "\\d+ completed, \\d+ not: Ok";
+    private static final String LINEARIZABLE = "\\d+ completed, \\d+ unacknowledged: Ok";
 
     private Porcupine() {}
 
@@ -24,16 +24,19 @@ final class Porcupine {
     static int assertLinearizable(Path history) {
         Path source = Checkout.resolve("tests/interop/linearizable");
         Path program = Checkout.resolve("tests/interop/target/linearizable");
-        Command.of("go", "build", "-o", program, ".").in(source).timeout(LIMIT).check();
+        Command.of("go", "build", "-o", program, ".")
+                .in(source)
+                .timeout(TIMEOUT)
+                .check();
         String verdict = Command.of(program.toString(), history.toString())
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .check()
                 .strip();
         assertThat(verdict).matches(LINEARIZABLE);
         assertThatThrownBy(() -> Command.of(program.toString(), "-stale", history.toString())
-                        .timeout(LIMIT)
+                        .timeout(TIMEOUT)
                         .check())
-                .as("the same history with a stale read")
+                .as("history with an injected stale read")
                 .isInstanceOf(Command.FailedException.class)
                 .hasMessageContaining("Illegal");
         return Integer.parseInt(verdict.split(" ")[0]);

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 
 /** A real Prometheus server that scrapes every second and evaluates the alert rules in docs/prometheus. */
 final class Prometheus implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final Path RULES = Checkout.resolve("docs/prometheus/rules.yml");
 
     private final URI url = FreeUrls.next();
@@ -37,10 +37,11 @@ final class Prometheus implements AutoCloseable {
      *
      * @param targets the HTTP API URLs of the sidecars and relays to scrape
      */
-    Prometheus(List<URI> targets, Path folder) throws IOException {
-        Folders.made(folder);
-        Files.writeString(folder.resolve("rules.yml"), Files.readString(RULES).replaceAll("( for: )\\w+", "$11s"));
-        Path config = Files.writeString(folder.resolve("prometheus.yml"), """
+    Prometheus(List<URI> targets, Path directory) throws IOException {
+        TestDirectories.create(directory);
+        Files.writeString(
+                directory.resolve("rules.yml"), Files.readString(RULES).replaceAll("( for: )\\w+", "$11s"));
+        Path config = Files.writeString(directory.resolve("prometheus.yml"), """
                 global:
                   scrape_interval: 1s
                   evaluation_interval: 1s
@@ -54,11 +55,11 @@ final class Prometheus implements AutoCloseable {
         process = Command.of(List.of(
                         "prometheus",
                         "--config.file=" + config,
-                        "--storage.tsdb.path=" + folder.resolve("data"),
+                        "--storage.tsdb.path=" + directory.resolve("data"),
                         "--web.listen-address=" + url.getAuthority()))
-                .start(folder.resolve("log"));
-        await("Prometheus, whose log is in " + folder)
-                .atMost(PATIENCE)
+                .start(directory.resolve("log"));
+        await("Prometheus to become ready (log in " + directory + ")")
+                .atMost(TIMEOUT)
                 .ignoreExceptions()
                 .until(() -> get("/-/ready").statusCode() == 200);
     }
@@ -76,7 +77,7 @@ final class Prometheus implements AutoCloseable {
         HttpResponse<String> response =
                 get("/api/v1/query?query=" + URLEncoder.encode(expression, StandardCharsets.UTF_8));
         if (response.statusCode() != 200) {
-            throw new IllegalArgumentException(expression + ": " + response.body());
+            throw new IllegalArgumentException("Prometheus rejected query " + expression + ": " + response.body());
         }
         return JsonParser.parseString(response.body())
                 .getAsJsonObject()

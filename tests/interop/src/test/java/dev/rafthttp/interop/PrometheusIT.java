@@ -34,8 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("etcd")
 class PrometheusIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final Path BOARD = Checkout.resolve("docs/grafana/rafthttp.json");
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final Path DASHBOARD = Checkout.resolve("docs/grafana/rafthttp.json");
 
     private final URI peerA = FreeUrls.next();
     private final URI peerB = FreeUrls.next();
@@ -45,8 +45,8 @@ class PrometheusIT {
     private final List<InputStream> readers = new ArrayList<>();
     private EtcdRelease release;
 
-    @TempDir(factory = MemoryFolder.class)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class)
+    private Path directory;
 
     @BeforeEach
     void findPrograms() {
@@ -57,7 +57,7 @@ class PrometheusIT {
 
     @AfterEach
     void closeReaders() {
-        Closing.all(readers);
+        Closeables.closeAll(readers);
     }
 
     private ChildProcess sidecar(String id, URI node) {
@@ -68,8 +68,8 @@ class PrometheusIT {
                 "--peer=a=" + peerA,
                 "--peer=b=" + peerB,
                 "--listen-node=" + node,
-                "--state-dir=" + Folders.made(folder.resolve("sidecar-" + id)));
-        return Jvm.rafthttp(options).start(folder.resolve("sidecar-" + id + ".log"));
+                "--state-dir=" + TestDirectories.create(directory.resolve("sidecar-" + id)));
+        return Jvm.rafthttp(options).start(directory.resolve("sidecar-" + id + ".log"));
     }
 
     private void attachNode(ChildProcess sidecar, URI api) throws IOException, InterruptedException {
@@ -80,7 +80,7 @@ class PrometheusIT {
     }
 
     /** Returns whether the inactive-peer alert is firing for the given instance and peer. */
-    private static boolean fires(Prometheus prometheus, URI instance, String remote)
+    private static boolean isFiring(Prometheus prometheus, URI instance, String remote)
             throws IOException, InterruptedException {
         return !prometheus
                 .query("ALERTS{alertname='RafthttpPeerInactive', alertstate='firing', instance='%s', Remote='%s'}"
@@ -88,9 +88,9 @@ class PrometheusIT {
                 .isEmpty();
     }
 
-    private static List<String> expressions(JsonObject board) {
+    private static List<String> expressions(JsonObject dashboard) {
         List<String> expressions = new ArrayList<>();
-        for (JsonElement panel : board.getAsJsonArray("panels")) {
+        for (JsonElement panel : dashboard.getAsJsonArray("panels")) {
             if (panel.getAsJsonObject().has("targets")) {
                 for (JsonElement target : panel.getAsJsonObject().getAsJsonArray("targets")) {
                     expressions.add(target.getAsJsonObject().get("expr").getAsString());
@@ -100,21 +100,21 @@ class PrometheusIT {
         return expressions;
     }
 
-    private void assertClean(URI node) throws IOException, InterruptedException {
+    private void assertValidMetrics(URI node) throws IOException, InterruptedException {
         String text = HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(node.resolve("/metrics")).build(), BodyHandlers.ofString())
                 .body();
         assertThat(text).contains("etcd_network_active_peers");
-        Path metrics = Files.writeString(folder.resolve("metrics"), text);
+        Path metrics = Files.writeString(directory.resolve("metrics"), text);
         assertThat(Command.of("bash", "-c", "promtool check metrics <\"$0\" 2>&1", metrics.toString())
-                        .timeout(PATIENCE)
+                        .timeout(TIMEOUT)
                         .check())
                 .isEmpty();
     }
 
     @Test
-    void shouldAlarmWhenAPeerOfASidecarOrRelayStops() throws Exception {
-        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, folder.resolve("etcd"));
+    void shouldFireAlertWhenPeerStops() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, directory.resolve("etcd"));
                 ChildProcess a = sidecar("a", nodeA);
                 ChildProcess b = sidecar("b", nodeB)) {
             attachNode(a, nodeA);
@@ -122,28 +122,29 @@ class PrometheusIT {
             URI relay = cluster.topology().relays().get(0).node();
             EtcdMember stopping = cluster.followers().get(0);
             String stoppingId = cluster.idOf(stopping);
-            try (Prometheus prometheus = new Prometheus(List.of(relay, nodeA, nodeB), folder.resolve("prometheus"))) {
+            try (Prometheus prometheus =
+                    new Prometheus(List.of(relay, nodeA, nodeB), directory.resolve("prometheus"))) {
                 // Three relay proxies with two peers each, plus two sidecars with one peer each.
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT)
                         .until(() -> prometheus
                                         .query("etcd_network_active_peers == 1")
                                         .size()
                                 == 8);
                 assertThat(a.isAlive()).isTrue();
-                assertClean(relay);
-                assertClean(nodeA);
+                assertValidMetrics(relay);
+                assertValidMetrics(nodeA);
                 for (String expression : expressions(
-                        JsonParser.parseString(Files.readString(BOARD)).getAsJsonObject())) {
+                        JsonParser.parseString(Files.readString(DASHBOARD)).getAsJsonObject())) {
                     prometheus.query(expression.replace("$instance", ".*").replace("$__rate_interval", "1m"));
                 }
-                await().atMost(PATIENCE)
-                        .until(() -> !fires(prometheus, relay, stoppingId) && !fires(prometheus, nodeA, "b"));
+                await().atMost(TIMEOUT)
+                        .until(() -> !isFiring(prometheus, relay, stoppingId) && !isFiring(prometheus, nodeA, "b"));
 
                 stopping.process().kill();
                 b.kill();
 
-                await().atMost(PATIENCE)
-                        .until(() -> fires(prometheus, relay, stoppingId) && fires(prometheus, nodeA, "b"));
+                await().atMost(TIMEOUT)
+                        .until(() -> isFiring(prometheus, relay, stoppingId) && isFiring(prometheus, nodeA, "b"));
             }
         }
     }

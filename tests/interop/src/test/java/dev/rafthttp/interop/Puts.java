@@ -24,24 +24,24 @@ import java.util.concurrent.TimeoutException;
 /** Runs a {@link WriteLoad} against etcd members and verifies that acknowledged writes are retained. */
 final class Puts {
     /** Timeout for background puts. A put that times out, for example on a killed member, is not retried. */
-    private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(3);
+    private static final Duration BACKGROUND_TIMEOUT = Duration.ofSeconds(3);
 
     /** Timeout for puts that must succeed. These can take seconds on a busy machine. */
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration BULK_TIMEOUT = Duration.ofMinutes(3);
 
     /** Background writers per member. */
-    private static final int WRITERS = 16;
+    private static final int BACKGROUND_WRITERS = 16;
 
     /** Writers per member for bulk loads. High concurrency lets etcd batch its disk writes. */
-    private static final int WRITERS_THAT_FINISH = 48;
+    private static final int BULK_WRITERS = 48;
 
     /** Limits the bytes in flight per member, because etcd fails a put that does not commit within 7 s. */
-    private static final int BYTES_AT_ONCE = 4 << 20;
+    private static final int MAX_IN_FLIGHT_BYTES = 4 << 20;
 
     /** Delay between the puts of a background writer, so that the writers do not starve the test of CPU. */
     private static final Duration PAUSE = Duration.ofMillis(200);
 
-    private static final int PAGE = 1_000;
+    private static final int PAGE_SIZE = 1_000;
     private static final int TIMEOUT_SECONDS = 60;
 
     private final AcknowledgedWrites written;
@@ -59,23 +59,26 @@ final class Puts {
     /** Puts {@code count} keys through the given members and waits until all are acknowledged. */
     static void complete(
             EtcdCluster cluster,
-            List<EtcdMember> through,
+            List<EtcdMember> endpoints,
             AcknowledgedWrites written,
             String prefix,
             int count,
             int valueSize) {
-        int writers = Math.min(WRITERS_THAT_FINISH, Math.max(1, BYTES_AT_ONCE / valueSize));
-        WriteLoad.complete(new Puts(written, prefix, valueSize, PATIENCE).clients(cluster, through, writers), count);
+        int writers = Math.min(BULK_WRITERS, Math.max(1, MAX_IN_FLIGHT_BYTES / valueSize));
+        WriteLoad.complete(
+                new Puts(written, prefix, valueSize, BULK_TIMEOUT).clients(cluster, endpoints, writers), count);
     }
 
     /** Starts a background load that puts small values through the given members until closed. */
-    static WriteLoad start(EtcdCluster cluster, List<EtcdMember> through, AcknowledgedWrites written, String prefix) {
-        return WriteLoad.start(new Puts(written, prefix, 64, GIVEN_UP_AFTER).clients(cluster, through, WRITERS), PAUSE);
+    static WriteLoad start(EtcdCluster cluster, List<EtcdMember> endpoints, AcknowledgedWrites written, String prefix) {
+        return WriteLoad.start(
+                new Puts(written, prefix, 64, BACKGROUND_TIMEOUT).clients(cluster, endpoints, BACKGROUND_WRITERS),
+                PAUSE);
     }
 
-    private List<WriteLoad.Client> clients(EtcdCluster cluster, List<EtcdMember> through, int perMember) {
+    private List<WriteLoad.Client> clients(EtcdCluster cluster, List<EtcdMember> endpoints, int perMember) {
         List<WriteLoad.Client> clients = new ArrayList<>();
-        for (EtcdMember member : through) {
+        for (EtcdMember member : endpoints) {
             KV kv = cluster.client(member).getKVClient();
             for (int i = 0; i < perMember; i++) {
                 clients.add(number -> put(kv, number));
@@ -90,7 +93,7 @@ final class Puts {
         try {
             kv.put(bytes(key), bytes(value)).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(key + " was not acknowledged", e);
+            throw new IOException("failed to put " + key, e);
         }
         written.add(key, value);
     }
@@ -100,16 +103,16 @@ final class Puts {
     }
 
     /** Asserts that every acknowledged write is readable. Unacknowledged writes may also be present. */
-    static void assertKept(AcknowledgedWrites written, Client client) {
+    static void assertRetained(AcknowledgedWrites written, Client client) {
         assertThat(written.lostIn(readAll(client)))
-                .as("acknowledged keys, of %s, that are lost or changed", written.size())
+                .as("lost or modified keys (%s acknowledged)", written.size())
                 .isEmpty();
     }
 
     private static Map<String, String> readAll(Client client) {
         Map<String, String> stored = new HashMap<>();
         ByteSequence from = ByteSequence.from(new byte[] {0});
-        int limit = PAGE;
+        int limit = PAGE_SIZE;
         while (true) {
             GetResponse page;
             try {
@@ -122,7 +125,7 @@ final class Puts {
                 limit = 1;
                 continue;
             }
-            limit = Math.min(PAGE, 2 * limit);
+            limit = Math.min(PAGE_SIZE, 2 * limit);
             for (KeyValue pair : page.getKvs()) {
                 stored.put(
                         pair.getKey().toString(StandardCharsets.UTF_8),
@@ -144,10 +147,10 @@ final class Puts {
         try {
             return client.getKVClient().get(from, option).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IllegalStateException("cannot read the keys from " + from + " on", e);
+            throw new IllegalStateException("cannot read keys starting at " + from, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while reading back", e);
+            throw new IllegalStateException("interrupted while reading keys", e);
         }
     }
 }

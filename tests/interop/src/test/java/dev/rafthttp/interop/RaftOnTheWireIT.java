@@ -27,13 +27,13 @@ class RaftOnTheWireIT {
 
     private static final int KILLS = 20;
 
-    @TempDir(factory = MemoryFolder.class)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class)
+    private Path directory;
 
     private record View(String leader, long term, long commit) {}
 
-    private static ConditionFactory polling(String what) {
-        return await(what)
+    private static ConditionFactory polling(String description) {
+        return await(description)
                 .atMost(Duration.ofMinutes(3))
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(100));
@@ -76,8 +76,8 @@ class RaftOnTheWireIT {
     @ParameterizedTest
     @EnumSource(names = {"PLAIN_RELAY", "RELAY_EACH"})
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    void shouldAgreeWithEtcdctlAndListEachElectionWhenLeadersAreKilled(Topology.Form form) {
-        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, folder)) {
+    void shouldReportElectionWhenLeaderIsKilled(Topology.Form form) {
+        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), form, directory)) {
             List<Long> delays = new ArrayList<>();
             for (int kill = 0; kill < KILLS; kill++) {
                 cluster.etcdctl().run("put", "kills", Integer.toString(kill));
@@ -92,16 +92,16 @@ class RaftOnTheWireIT {
 
                 EtcdMember next = cluster.leaderOtherThan(old);
                 Map<View, Long> firstSeen = new HashMap<>();
-                View view = polling("the same leader, term and commit index at the relays")
+                View view = polling("relays to report etcd's leader, term and commit index")
                         .ignoreExceptions()
-                        .until(() -> viewOf(cluster, next), told -> {
-                            firstSeen.putIfAbsent(told, System.nanoTime());
-                            return !told.leader().equals(oldId)
-                                    && relays.stream().allMatch(relay -> shows(relay, told));
+                        .until(() -> viewOf(cluster, next), reported -> {
+                            firstSeen.putIfAbsent(reported, System.nanoTime());
+                            return !reported.leader().equals(oldId)
+                                    && relays.stream().allMatch(relay -> shows(relay, reported));
                         });
                 delays.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - firstSeen.get(view)));
                 relays.forEach(relay -> assertElection(relay, view));
-                polling("one outage at each relay")
+                polling("every relay to report one outage")
                         .untilAsserted(
                                 () -> cluster.topology().relays().forEach(relay -> assertOnlyOutage(relay, oldId)));
 
@@ -109,7 +109,7 @@ class RaftOnTheWireIT {
                 cluster.awaitHealthy();
             }
             System.out.printf(
-                    "%s: equal to etcdctl after at most %d ms, in %d kills: %s%n",
+                    "%s: relays matched etcdctl within %d ms over %d kills: %s%n",
                     form, Collections.max(delays), KILLS, delays);
         }
     }
@@ -135,7 +135,7 @@ class RaftOnTheWireIT {
     }
 
     /** Returns a numeric field of a follower's status, or -1 if the relay does not report it yet. */
-    private static double ofFollower(Relay relay, String id, String field) {
+    private static double followerField(Relay relay, String id, String field) {
         return objects(raft(relay), "followers").stream()
                 .filter(follower -> follower.get("member").getAsString().equals(id) && follower.has(field))
                 .mapToDouble(follower -> follower.get(field).getAsDouble())
@@ -144,10 +144,10 @@ class RaftOnTheWireIT {
     }
 
     @Test
-    void shouldShowLagAndFireItsAlertWhileAFollowerIsPaused() throws Exception {
-        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), Topology.Form.PLAIN_RELAY, folder);
+    void shouldReportLagAndFireAlertWhenFollowerIsPaused() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(EtcdRelease.forTests(), Topology.Form.PLAIN_RELAY, directory);
                 Prometheus prometheus = new Prometheus(
-                        List.of(cluster.topology().relays().get(0).node()), folder.resolve("prometheus"))) {
+                        List.of(cluster.topology().relays().get(0).node()), directory.resolve("prometheus"))) {
             Relay relay = cluster.topology().relays().get(0);
             EtcdMember leader = cluster.leader();
             EtcdMember paused = cluster.members().stream()
@@ -156,28 +156,31 @@ class RaftOnTheWireIT {
                     .orElseThrow();
             String id = cluster.idOf(paused);
             String alert = "ALERTS{alertname='RafthttpFollowerLags', alertstate='firing', member='%s'}".formatted(id);
-            polling("the follower's match index").until(() -> ofFollower(relay, id, "lagEntries") == 0);
+            polling("follower to catch up").until(() -> followerField(relay, id, "lagEntries") == 0);
 
             paused.process().suspend();
             try {
                 double entries = 0;
                 for (int puts = 0; puts < 3; puts++) {
                     double before = entries;
-                    polling("a put")
+                    polling("put to succeed")
                             .ignoreExceptions()
                             .until(() -> cluster.etcdctl(leader).run("put", "key", "value"), "OK"::equals);
-                    entries = polling("more lag").until(() -> ofFollower(relay, id, "lagEntries"), lag -> lag > before);
+                    entries = polling("lag to increase")
+                            .until(() -> followerField(relay, id, "lagEntries"), lag -> lag > before);
                 }
-                polling("the alert").until(() -> !prometheus.query(alert).isEmpty());
-                assertThat(ofFollower(relay, id, "lagSeconds")).isGreaterThan(5);
-                System.out.println("while it is paused: " + raft(relay).get("followers"));
+                polling("alert to fire").until(() -> !prometheus.query(alert).isEmpty());
+                assertThat(followerField(relay, id, "lagSeconds")).isGreaterThan(5);
+                System.out.println(
+                        "follower status during the pause: " + raft(relay).get("followers"));
             } finally {
                 paused.process().resume();
             }
 
-            polling("the end of the lag")
-                    .until(() -> ofFollower(relay, id, "lagEntries") == 0 && ofFollower(relay, id, "lagSeconds") == 0);
-            polling("the end of the alert").until(() -> prometheus.query(alert).isEmpty());
+            polling("lag to return to zero")
+                    .until(() ->
+                            followerField(relay, id, "lagEntries") == 0 && followerField(relay, id, "lagSeconds") == 0);
+            polling("alert to resolve").until(() -> prometheus.query(alert).isEmpty());
         }
     }
 }

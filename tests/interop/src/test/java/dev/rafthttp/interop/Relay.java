@@ -21,10 +21,10 @@ import java.util.stream.Stream;
 
 /** A restartable relay process and a client for its HTTP API. */
 final class Relay implements AutoCloseable {
-    private static final Duration API_LIMIT = Duration.ofMinutes(1);
+    private static final Duration API_TIMEOUT = Duration.ofMinutes(1);
 
-    private static final Pattern SILENCE = Pattern.compile(": no (byte|acknowledgement) for [0-9]+ ms");
-    private static final Pattern LATE_REQUEST = Pattern.compile("no response to .* is closed: .*(?i:timeout)");
+    private static final Pattern STREAM_TIMEOUT = Pattern.compile(": no (byte|acknowledgement) for [0-9]+ ms");
+    private static final Pattern REQUEST_TIMEOUT = Pattern.compile("no response to .* is closed: .*(?i:timeout)");
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 
     /**
@@ -38,15 +38,15 @@ final class Relay implements AutoCloseable {
     private final Host host;
     private final URI node;
     private final List<String> command;
-    private final Path folder;
+    private final Path directory;
     private ChildProcess process;
 
     /** Starts a relay on the host with this JVM's class path. Its state and log are stored in the given directory. */
-    Relay(Host host, URI node, List<String> options, Path folder) {
+    Relay(Host host, URI node, List<String> options, Path directory) {
         this.host = host;
         this.node = node;
-        this.folder = Folders.made(folder);
-        List<String> all = new ArrayList<>(List.of("relay", "--listen-node=" + node, "--state-dir=" + folder));
+        this.directory = TestDirectories.create(directory);
+        List<String> all = new ArrayList<>(List.of("relay", "--listen-node=" + node, "--state-dir=" + directory));
         all.addAll(options);
         command = Jvm.rafthttp(CHACHA, all).words();
         process = launch();
@@ -54,7 +54,7 @@ final class Relay implements AutoCloseable {
 
     /** Waits until the relay is ready. Polls slowly because each poll starts a process that competes for CPU. */
     void awaitReady() {
-        await("readiness of the relay whose log is in " + folder)
+        await("relay to become ready (log in " + directory + ")")
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(250))
                 .ignoreExceptions()
@@ -71,8 +71,8 @@ final class Relay implements AutoCloseable {
     }
 
     /** Returns the directory that contains the relay's state and log. */
-    Path folder() {
-        return folder;
+    Path directory() {
+        return directory;
     }
 
     void restart() {
@@ -101,12 +101,12 @@ final class Relay implements AutoCloseable {
     }
 
     /** Replaces the fault rules with the given JSON rules. Passing no rules clears all faults. */
-    void makeFaults(String... rules) {
+    void setFaults(String... rules) {
         request("PUT", "/v1/faults", "{\"seed\":1,\"rules\":[" + String.join(",", rules) + "]}");
     }
 
     /** Returns the total number of faults injected by the current rules. */
-    long faultsMade() {
+    long faultsInjected() {
         return hits().stream().mapToLong(hits -> hits).sum();
     }
 
@@ -122,8 +122,8 @@ final class Relay implements AutoCloseable {
     }
 
     /** Returns the number of stream read timeouts in the relay's log. */
-    long silentStreams() {
-        return logged(SILENCE);
+    long streamTimeouts() {
+        return logged(STREAM_TIMEOUT);
     }
 
     /** Returns the number of log lines that match the pattern. */
@@ -132,22 +132,22 @@ final class Relay implements AutoCloseable {
     }
 
     /** Returns the number of forwarded requests that timed out, according to the relay's log. */
-    long lateRequests() {
-        return logged(LATE_REQUEST);
+    long requestTimeouts() {
+        return logged(REQUEST_TIMEOUT);
     }
 
     /** Returns the most recent warnings and errors for use in failure messages, because CI discards the log files. */
     String lastWarnings() {
         List<String> warnings = linesWith(WARNING);
-        return folder.getFileName() + ":\n"
+        return directory.getFileName() + ":\n"
                 + String.join("\n", warnings.subList(Math.max(0, warnings.size() - 8), warnings.size()));
     }
 
     private List<String> linesWith(Pattern pattern) {
-        try (Stream<String> lines = Files.lines(folder.resolve("log"))) {
+        try (Stream<String> lines = Files.lines(directory.resolve("log"))) {
             return lines.filter(pattern.asPredicate()).toList();
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw new UncheckedIOException("cannot read relay log in " + directory, e);
         }
     }
 
@@ -183,7 +183,7 @@ final class Relay implements AutoCloseable {
     }
 
     private ChildProcess launch() {
-        return host.start(command, folder.resolve("log"));
+        return host.start(command, directory.resolve("log"));
     }
 
     /** Sends the request with bash on the relay's host, because the API listens only on that host's loopback. */
@@ -193,10 +193,10 @@ final class Relay implements AutoCloseable {
                 .formatted(method, path, node.getAuthority(), body.length(), body);
         List<String> all = new ArrayList<>(host.prefix());
         all.addAll(List.of("bash", "-c", script, node.getHost(), Integer.toString(node.getPort()), request));
-        String[] response = Command.of(all).timeout(API_LIMIT).check().split("\r\n\r\n", 2);
+        String[] response = Command.of(all).timeout(API_TIMEOUT).check().split("\r\n\r\n", 2);
         if (!response[0].matches("(?s)HTTP/1\\.[01] 2\\d\\d .*")) {
-            throw new IllegalStateException(method + " " + path + " " + body + " at " + node + " of " + host.name()
-                    + ": " + String.join(" ", response));
+            throw new IllegalStateException(method + " " + path + " " + body + " failed at " + node + " on "
+                    + host.name() + ": " + String.join(" ", response));
         }
         return response[1];
     }

@@ -16,7 +16,7 @@ class RelayEachTlsEtcdIT extends CoreInterop {
 
     @Test
     @Order(30)
-    void shouldStayActiveWhenRelaysGetNewCertificates() {
-        renewTheCertificatesOfRelays();
+    void shouldKeepPeersActiveWhenRelayCertificatesAreRenewed() {
+        renewRelayCertificatesUnderLoad();
     }
 }

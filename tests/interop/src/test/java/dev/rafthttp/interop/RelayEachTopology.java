@@ -20,7 +20,7 @@ final class RelayEachTopology implements Topology {
     private static final int NODE = 2_381;
 
     private final String token;
-    private final Path folder;
+    private final Path directory;
     private final PeerCertificates certificates;
     private final List<String> common;
     private final Namespaces namespaces = new Namespaces();
@@ -29,10 +29,10 @@ final class RelayEachTopology implements Topology {
     private int frontends;
 
     /** @param common additional options for every relay */
-    RelayEachTopology(String token, Path folder, PeerCertificates certificates, String... common) {
+    RelayEachTopology(String token, Path directory, PeerCertificates certificates, String... common) {
         this.common = List.of(common);
         this.token = token;
-        this.folder = folder;
+        this.directory = directory;
         this.certificates = certificates;
     }
 
@@ -64,17 +64,17 @@ final class RelayEachTopology implements Topology {
 
     @Override
     public void start(List<MemberUrls> members) {
-        members.forEach(member -> startBeside(member, members, List.of()));
+        members.forEach(member -> startRelayFor(member, members, List.of()));
         founders.addAll(members);
     }
 
     @Override
     public void add(MemberUrls member, String id, String clusterId) {
-        relays.values().forEach(relay -> tell(relay, member, id));
+        relays.values().forEach(relay -> putRemoteMember(relay, member, id));
         List<MemberUrls> all = new ArrayList<>(founders);
         all.add(member);
         // IDs of members added at run time cannot be derived from their URLs, so pass both IDs explicitly.
-        startBeside(member, all, List.of("--member-ids=" + member.name() + "=" + id, "--cluster-id=" + clusterId));
+        startRelayFor(member, all, List.of("--member-ids=" + member.name() + "=" + id, "--cluster-id=" + clusterId));
         // A joining member fetches the member list once at startup, and exits if no peer responds.
         relays.get(member.name()).awaitReady();
     }
@@ -85,7 +85,7 @@ final class RelayEachTopology implements Topology {
             if (name.equals(member.name())) {
                 relay.putMember(id, name, member.frontend(), "target", member.real());
             } else {
-                tell(relay, member, id);
+                putRemoteMember(relay, member, id);
             }
         });
     }
@@ -108,10 +108,10 @@ final class RelayEachTopology implements Topology {
     public void close() {
         List<AutoCloseable> all = new ArrayList<>(relays.values());
         all.add(namespaces);
-        Closing.all(all);
+        Closeables.closeAll(all);
     }
 
-    private void startBeside(MemberUrls member, List<MemberUrls> all, List<String> more) {
+    private void startRelayFor(MemberUrls member, List<MemberUrls> all, List<String> extraOptions) {
         List<MemberUrls> others =
                 all.stream().filter(other -> !other.equals(member)).toList();
         List<String> options = new ArrayList<>(List.of(
@@ -123,15 +123,15 @@ final class RelayEachTopology implements Topology {
                 "--uplinks=" + MemberUrls.named(others, this::uplink),
                 OneRelayTopology.CHECK_SAFETY));
         options.addAll(common);
-        options.addAll(more);
-        options.addAll(certificates.optionsOfRelay(
+        options.addAll(extraOptions);
+        options.addAll(certificates.relayOptions(
                 "relay-" + member.name(), LOOPBACK, member.host().address()));
         relays.put(
                 member.name(),
-                new Relay(member.host(), loopback(NODE), options, folder.resolve("relay-" + member.name())));
+                new Relay(member.host(), loopback(NODE), options, directory.resolve("relay-" + member.name())));
     }
 
-    private void tell(Relay relay, MemberUrls member, String id) {
+    private void putRemoteMember(Relay relay, MemberUrls member, String id) {
         relay.putMember(id, member.name(), member.frontend(), "uplink", uplink(member));
     }
 

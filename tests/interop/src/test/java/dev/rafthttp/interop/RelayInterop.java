@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 abstract class RelayInterop extends EtcdInterop {
     private static final Logger LOG = LoggerFactory.getLogger(RelayInterop.class);
 
-    private Map<String, Long> droppedWhileForming;
-    private long silentWhileForming;
+    private Map<String, Long> startupDrops;
+    private long startupStreamTimeouts;
 
     RelayInterop(Topology.Form form) {
         super(form);
@@ -30,29 +30,29 @@ abstract class RelayInterop extends EtcdInterop {
      */
     @Override
     void clusterStarted() {
-        whenAtRest(status -> assertThat(status.flows()).allSatisfy(LargeInterop::assertBalanced));
-        silentWhileForming = cluster.silentStreams();
-        droppedWhileForming = dropped();
-        LOG.info("{}: dropped while the cluster formed: {}", form, droppedWhileForming);
+        awaitRelayStatus(status -> assertThat(status.flows()).allSatisfy(LargeInterop::assertBalanced));
+        startupStreamTimeouts = cluster.streamTimeouts();
+        startupDrops = dropped();
+        LOG.info("{}: messages dropped during startup: {}", form, startupDrops);
     }
 
     /** Must run before the first disruptive scenario. */
     @Test
     @Order(45)
-    void shouldHandOnEveryMessageWhenNothingBreaks() {
-        whenAtRest(status -> assertThat(status.flows()).isNotEmpty().allSatisfy(LargeInterop::assertBalanced));
+    void shouldForwardAllMessagesWhenClusterIsHealthy() {
+        awaitRelayStatus(status -> assertThat(status.flows()).isNotEmpty().allSatisfy(LargeInterop::assertBalanced));
         Map<String, Long> dropped = dropped();
         // A process that is starved of CPU for a second times out, and its in-flight messages are lost.
-        if (cluster.silentStreams() == silentWhileForming) {
-            assertThat(dropped).isEqualTo(droppedWhileForming);
+        if (cluster.streamTimeouts() == startupStreamTimeouts) {
+            assertThat(dropped).isEqualTo(startupDrops);
         }
-        LOG.info("{}: dropped {}, {}", form, dropped, relayStatuses());
+        LOG.info("{}: dropped messages: {}; relay counters: {}", form, dropped, relayStatuses());
     }
 
     @Test
     @Order(100)
-    void shouldLoseNothingWhenARelayIsKilledUnderLoad() {
-        cluster.members().forEach(audit::breaks);
+    void shouldKeepWritesWhenRelayIsKilledUnderLoad() {
+        cluster.members().forEach(audit::markDisrupted);
         Relay relay = cluster.topology().relays().get(0);
         try (WriteLoad load = Puts.start(cluster, cluster.members(), written, "relay-killed")) {
             awaitPuts(load, 500);
@@ -64,7 +64,7 @@ abstract class RelayInterop extends EtcdInterop {
             cluster.awaitHealthy();
             long healthy = System.nanoTime();
             LOG.info(
-                    "{}: all members healthy {} ms after the relay was started again, {} ms after it was ready",
+                    "{}: all members healthy {} ms after relay restart ({} ms after it was ready)",
                     form,
                     TimeUnit.NANOSECONDS.toMillis(healthy - restarted),
                     TimeUnit.NANOSECONDS.toMillis(healthy - ready));

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs seeded membership sequences on etcd behind relays. Seeds alternate between the oldest and the newest etcd. */
 @Tag("etcd")
 class RelaySequencesIT {
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
 
     static Stream<Arguments> sequences() {
         List<String> versions = EtcdRelease.versions();
@@ -30,15 +30,15 @@ class RelaySequencesIT {
     @ParameterizedTest
     @MethodSource("sequences")
     void shouldConvergeWhenMembersChangeAndRestart(long seed, String version, Topology.Form form) {
-        try (RelayedCluster cluster = new RelayedCluster(version, form, folder)) {
+        try (RelayedCluster cluster = new RelayedCluster(version, form, directory)) {
             new MembershipSequence(seed).run(cluster);
         }
     }
 
     @Test
-    void shouldFindLocalMemberWhenItMovedWhileRelayWasDown() {
+    void shouldFindLocalMemberWhenUrlChangedWhileRelayWasDown() {
         String version = EtcdRelease.forTests().version();
-        try (RelayedCluster cluster = new RelayedCluster(version, Topology.Form.FOLLOWING_RELAY_EACH, folder)) {
+        try (RelayedCluster cluster = new RelayedCluster(version, Topology.Form.FOLLOWING_RELAY_EACH, directory)) {
             cluster.stop(1);
             cluster.move(1, 4);
 

@@ -25,10 +25,10 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
 
     private int writes;
 
-    RelayedCluster(String version, Topology.Form form, Path folder) {
-        String[] flags = Stream.concat(Stream.of(EtcdCluster.PATIENT), Stream.of(LENIENT))
+    RelayedCluster(String version, Topology.Form form, Path directory) {
+        String[] flags = Stream.concat(Stream.of(EtcdCluster.STABLE_LEADER_FLAGS), Stream.of(LENIENT))
                 .toArray(String[]::new);
-        etcd = EtcdCluster.start(EtcdRelease.of(version), form, folder, flags);
+        etcd = EtcdCluster.start(EtcdRelease.of(version), form, directory, flags);
         topology = (FollowingTopology) etcd.topology();
         for (int founder = 1; founder <= MembershipSequence.FOUNDERS; founder++) {
             addresses.put(founder, member(founder).urls());
@@ -65,7 +65,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
     public void move(int member, int address) {
         EtcdMember moving = member(member);
         MemberUrls moved = at(moving.urls(), address);
-        etcd.etcdctlUntilDone(List.of("member", "update", etcd.idOf(moving), "--peer-urls=" + moved.frontend()));
+        etcd.etcdctlWithRetry(List.of("member", "update", etcd.idOf(moving), "--peer-urls=" + moved.frontend()));
         moving.relocate(moved);
         if (moving.process().isAlive()) {
             moving.process().kill();
@@ -75,7 +75,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
 
     @Override
     public void transferLeadership(int member) {
-        etcd.handOverTo(member(member));
+        etcd.transferLeadershipTo(member(member));
     }
 
     @Override
@@ -85,14 +85,14 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
 
     private void kill(EtcdMember member, Relay relay) {
         member.process().kill();
-        if (topology.isBeside()) {
+        if (topology.isRelayPerMember()) {
             relay.process().kill();
         }
     }
 
     @Override
     public void start(int member) {
-        if (topology.isBeside()) {
+        if (topology.isRelayPerMember()) {
             topology.relayOf(name(member)).restart();
         }
         member(member).restart();
@@ -110,8 +110,8 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
     public void awaitConvergence() {
         for (EtcdMember member : etcd.running()) {
             String key = "key-" + ++writes;
-            await("a put at member " + member.name() + ", whose log is " + member.log())
-                    .atMost(ClusterScenarios.PATIENCE)
+            await("put to succeed on member " + member.name() + " (log: " + member.log() + ")")
+                    .atMost(ClusterScenarios.TIMEOUT)
                     .pollInterval(Duration.ofMillis(200))
                     .ignoreExceptions()
                     .until(() -> etcd.etcdctl(member).run("put", key, "value").equals("OK"));

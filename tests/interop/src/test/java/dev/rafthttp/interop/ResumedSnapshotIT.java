@@ -26,44 +26,44 @@ class ResumedSnapshotIT {
     private static final String APPLIED = "\"applied snapshot\"";
     private static final String FAILED = "\"failed to send database snapshot\"";
 
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
 
     @Test
     @Timeout(1200)
-    void shouldCatchUpOnlyBehindRelaysWhenTheLinkIsResetEveryFiveSeconds() throws Exception {
-        Duration took;
+    void shouldCompleteSnapshotOnlyWithRelaysWhenLinkKeepsResetting() throws Exception {
+        Duration elapsed;
         try (EtcdCluster relayed = start(Topology.Form.RELAY_EACH)) {
-            EtcdMember follower = leaveBehind(relayed);
-            took = restartOnABadLink(relayed, follower, () -> logged(follower, APPLIED) > 0);
+            EtcdMember follower = createLaggingFollower(relayed);
+            elapsed = restartOnUnstableLink(relayed, follower, () -> logged(follower, APPLIED) > 0);
             relayed.assertSameHash();
             Pattern resumed = Pattern.compile("was interrupted at byte [1-9].* and is resumed");
             assertThat(relayed.topology().relays()).anyMatch(relay -> relay.logged(resumed) > 0);
-            System.out.printf("behind relays: caught up after %s, %d snapshots failed%n", took, failed(relayed));
+            System.out.printf("with relays: caught up after %s, %d snapshots failed%n", elapsed, failed(relayed));
         }
         try (EtcdCluster direct = start(Topology.Form.DIRECT_ON_HOSTS)) {
-            EtcdMember follower = leaveBehind(direct);
+            EtcdMember follower = createLaggingFollower(direct);
             // Start the clock at the first failure, so the direct cluster gets at least as much time.
             long[] end = {Long.MAX_VALUE};
-            Duration waited = restartOnABadLink(direct, follower, () -> {
+            Duration waited = restartOnUnstableLink(direct, follower, () -> {
                 if (failed(direct) > 0) {
-                    end[0] = Math.min(end[0], System.nanoTime() + took.toNanos());
+                    end[0] = Math.min(end[0], System.nanoTime() + elapsed.toNanos());
                 }
                 return System.nanoTime() > end[0] || logged(follower, APPLIED) > 0;
             });
             assertThat(logged(follower, APPLIED))
-                    .as("snapshots that arrived without relays")
+                    .as("snapshots applied without relays")
                     .isZero();
-            System.out.printf("without relays: behind after %s, %d snapshots failed%n", waited, failed(direct));
+            System.out.printf("without relays: still lagging after %s, %d snapshots failed%n", waited, failed(direct));
         }
     }
 
     private EtcdCluster start(Topology.Form form) {
-        return EtcdCluster.start(EtcdRelease.forTests(), form, folder.resolve(form.name()), "--snapshot-count=100");
+        return EtcdCluster.start(EtcdRelease.forTests(), form, directory.resolve(form.name()), "--snapshot-count=100");
     }
 
     /** Kills a follower, then writes 300 MiB and more than the 5,000 entries that a leader retains. */
-    private static EtcdMember leaveBehind(EtcdCluster cluster) {
+    private static EtcdMember createLaggingFollower(EtcdCluster cluster) {
         EtcdMember follower = cluster.followers().get(0);
         follower.process().kill();
         List<EtcdMember> leader = List.of(cluster.leaderOtherThan(follower));
@@ -75,7 +75,7 @@ class ResumedSnapshotIT {
     }
 
     /** Restarts the follower on a throttled, unstable link and returns the time until the condition holds. */
-    private Duration restartOnABadLink(EtcdCluster cluster, EtcdMember follower, Callable<Boolean> end) {
+    private Duration restartOnUnstableLink(EtcdCluster cluster, EtcdMember follower, Callable<Boolean> end) {
         StringBuilder resets = new StringBuilder("while sleep 5; do");
         for (EtcdMember other : cluster.members()) {
             if (!other.equals(follower)) {
@@ -88,7 +88,7 @@ class ResumedSnapshotIT {
             }
         }
         ChildProcess resetting =
-                follower.urls().host().start(List.of("sh", "-c", resets + " done"), folder.resolve("resets"));
+                follower.urls().host().start(List.of("sh", "-c", resets + " done"), directory.resolve("resets"));
         try (resetting) {
             long start = System.nanoTime();
             follower.restart();

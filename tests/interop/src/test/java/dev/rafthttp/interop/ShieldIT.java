@@ -22,14 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that a relay blocks malformed peer traffic that would crash etcd. */
 @Tag("etcd")
 class ShieldIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** An AppEntries frame with an entry count too large to allocate. */
-    private static final byte[] ABSURD_COUNT =
+    private static final byte[] HUGE_ENTRY_COUNT =
             ByteBuffer.allocate(9).put((byte) 1).putLong(Long.MAX_VALUE).array();
 
     /** A MsgApp frame with five bytes of invalid protobuf. */
-    private static final byte[] NO_MESSAGE = ByteBuffer.allocate(14)
+    private static final byte[] INVALID_PROTOBUF = ByteBuffer.allocate(14)
             .put((byte) 2)
             .putLong(5)
             .put(new byte[] {-1, -1, -1, -1, -1})
@@ -38,7 +38,7 @@ class ShieldIT {
     private final EtcdRelease release = EtcdRelease.forTests();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static String clusterOf(EtcdCluster cluster) {
         return Long.toHexString(Long.parseUnsignedLong(cluster.etcdctl()
@@ -54,15 +54,16 @@ class ShieldIT {
     }
 
     @Test
-    void shouldEndEtcdWhenAMemberSendsAnAbsurdCountWithoutARelay() throws Exception {
-        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.DIRECT, folder)) {
+    void shouldCrashEtcdWhenHugeEntryCountIsSentWithoutRelay() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.DIRECT, directory)) {
             String id = clusterOf(cluster);
-            EtcdMember evil = cluster.member("c");
-            evil.process().kill();
+            EtcdMember attacker = cluster.member("c");
+            attacker.process().kill();
 
-            try (EvilMember member = new EvilMember(evil.urls().real(), release.clusterVersion(), id, ABSURD_COUNT)) {
-                await().atMost(PATIENCE).until(() -> member.served() > 0);
-                await().atMost(PATIENCE)
+            try (MaliciousMember member =
+                    new MaliciousMember(attacker.urls().real(), release.clusterVersion(), id, HUGE_ENTRY_COUNT)) {
+                await().atMost(TIMEOUT).until(() -> member.served() > 0);
+                await().atMost(TIMEOUT)
                         .until(() -> others(cluster).stream()
                                 .anyMatch(each -> !each.process().isAlive()));
             }
@@ -70,23 +71,23 @@ class ShieldIT {
     }
 
     @Test
-    void shouldKeepEtcdAliveWhenAMemberSendsWhatEndsItThroughARelay() throws Exception {
-        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, folder)) {
+    void shouldProtectEtcdWhenMalformedTrafficIsSentThroughRelay() throws Exception {
+        try (EtcdCluster cluster = EtcdCluster.start(release, Topology.Form.ONE_RELAY, directory)) {
             String id = clusterOf(cluster);
-            EtcdMember evil = cluster.member("c");
-            MemberId from = MemberId.parse(cluster.idOf(evil));
-            evil.process().kill();
+            EtcdMember attacker = cluster.member("c");
+            MemberId from = MemberId.parse(cluster.idOf(attacker));
+            attacker.process().kill();
 
-            assertSurvive(cluster, evil, release.clusterVersion(), id, ABSURD_COUNT);
-            assertSurvive(cluster, evil, release.clusterVersion(), id, NO_MESSAGE);
-            assertSurvive(cluster, evil, "x", id, new byte[0]);
-            assertSurviveWrongWireType(cluster, evil, from, id);
-            assertSurviveAbsurdSnapshot(cluster, from, id);
+            assertSurvives(cluster, attacker, release.clusterVersion(), id, HUGE_ENTRY_COUNT);
+            assertSurvives(cluster, attacker, release.clusterVersion(), id, INVALID_PROTOBUF);
+            assertSurvives(cluster, attacker, "x", id, new byte[0]);
+            assertSurvivesWrongWireType(cluster, attacker, from, id);
+            assertSurvivesOversizedSnapshot(cluster, from, id);
         }
     }
 
     /** Sends a MsgApp whose term field has the wrong wire type, which protobuf-java parses as an unknown field. */
-    private void assertSurviveWrongWireType(EtcdCluster cluster, EtcdMember evil, MemberId from, String id)
+    private void assertSurvivesWrongWireType(EtcdCluster cluster, EtcdMember attacker, MemberId from, String id)
             throws Exception {
         byte[] message = Message.newBuilder()
                 .setType(MessageType.MsgApp)
@@ -100,8 +101,9 @@ class ShieldIT {
                 .putLong(message.length)
                 .put(message)
                 .array();
-        try (EvilMember member = new EvilMember(evil.urls().real(), release.clusterVersion(), id, frame)) {
-            await().atMost(PATIENCE)
+        try (MaliciousMember member =
+                new MaliciousMember(attacker.urls().real(), release.clusterVersion(), id, frame)) {
+            await().atMost(TIMEOUT)
                     .until(() -> member.served() > 0
                             && cluster.topology()
                                     .relays()
@@ -114,7 +116,7 @@ class ShieldIT {
     }
 
     /** Posts a snapshot that declares a 1 TiB message, using several spellings of the request line. */
-    private void assertSurviveAbsurdSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
+    private void assertSurvivesOversizedSnapshot(EtcdCluster cluster, MemberId from, String id) throws IOException {
         URI frontend = cluster.member("a").urls().frontend();
         for (String line : List.of("POST /raft/snapshot", "post /raft/snapshot", "POST /raft%2fsnapshot")) {
             try (Socket socket = new Socket(frontend.getHost(), frontend.getPort())) {
@@ -133,10 +135,10 @@ class ShieldIT {
         assertHealthy(cluster);
     }
 
-    private void assertSurvive(EtcdCluster cluster, EtcdMember evil, String version, String id, byte[] stream)
+    private void assertSurvives(EtcdCluster cluster, EtcdMember attacker, String version, String id, byte[] stream)
             throws Exception {
-        try (EvilMember member = new EvilMember(evil.urls().real(), version, id, stream)) {
-            await().atMost(PATIENCE).until(() -> member.served() >= 2);
+        try (MaliciousMember member = new MaliciousMember(attacker.urls().real(), version, id, stream)) {
+            await().atMost(TIMEOUT).until(() -> member.served() >= 2);
         }
         assertHealthy(cluster);
     }
@@ -144,7 +146,7 @@ class ShieldIT {
     private static void assertHealthy(EtcdCluster cluster) {
         assertThat(others(cluster)).allMatch(each -> each.process().isAlive());
         // Retry, because an election may still be in progress if the killed member was the leader.
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThatCode(
                                 () -> cluster.etcdctl(cluster.member("a")).run("put", "key", "value"))
                         .doesNotThrowAnyException());

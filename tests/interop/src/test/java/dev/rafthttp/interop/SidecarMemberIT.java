@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Test;
 /** Tests a Java follower that joins an etcd cluster through a sidecar using the etcd dialect. */
 @Tag("etcd")
 class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** The batches add up to more than the 5,000 entries that a leader retains for slow followers. */
-    private static final int PORTIONS = 6;
+    private static final int BATCHES = 6;
 
-    private static final int PORTION = 1_000;
+    private static final int BATCH_SIZE = 1_000;
 
     private final URI node = FreeUrls.next();
     private final List<ChildProcess> sidecars = new ArrayList<>();
@@ -56,8 +56,8 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
                 "--peer-dialect=etcd",
                 "--server-version=" + release.version(),
                 "--listen-node=" + node,
-                "--state-dir=" + folder.resolve("sidecar-state"),
-                "--snapshot-dir=" + folder.resolve("sidecar-snapshots")));
+                "--state-dir=" + directory.resolve("sidecar-state"),
+                "--snapshot-dir=" + directory.resolve("sidecar-snapshots")));
         options.addAll(founders.options());
         command = Jvm.rafthttp(options).words();
         startSidecar();
@@ -65,57 +65,63 @@ class SidecarMemberIT extends JavaMemberInterop<SidecarFollower> {
     }
 
     private Path snapshotData() {
-        return folder.resolve("received.db");
+        return directory.resolve("received.db");
     }
 
     private void startSidecar() {
-        sidecars.add(Command.of(command).start(folder.resolve("sidecar.log")));
+        sidecars.add(Command.of(command).start(directory.resolve("sidecar.log")));
     }
 
     @AfterEach
     void closeSidecars() {
-        Closing.all(sidecars);
+        Closeables.closeAll(sidecars);
     }
 
     @Test
-    void shouldVoteAndAcknowledgeWhenItsSidecarWasAwayUntilItNeededASnapshot() {
+    void shouldCatchUpFromSnapshotAndVoteWhenSidecarRestarts() {
         assertThat(voters()).contains(java.id().toString()).hasSize(3);
         put(a, "all-up", 300, 64);
         put(b, "large", 3, 1_000_000);
-        assertDecodedWhatWasPut();
+        assertPutsApplied();
         propose("proposed", "by the member behind the sidecar");
-        assertDecodedWhatWasPut();
-        askForReadIndex();
+        assertPutsApplied();
+        requestReadIndex();
         awaitClusterVersion(release.clusterVersion());
 
         sidecars.get(0).kill();
         EtcdMember leader = leader();
-        for (int i = 0; i < PORTIONS; i++) {
-            put(leader, "away-" + i, PORTION, 16);
+        for (int i = 0; i < BATCHES; i++) {
+            put(leader, "away-" + i, BATCH_SIZE, 16);
         }
         startSidecar();
-        await("a snapshot").atMost(PATIENCE).until(() -> java.taken().contains(MessageType.MsgSnap));
+        await("snapshot to arrive")
+                .atMost(TIMEOUT)
+                .until(() -> java.receivedTypes().contains(MessageType.MsgSnap));
         assertThat(revisionOf(snapshotData())).isEqualTo(revision(leader));
-        forgetPuts();
+        clearExpectedPuts();
 
         EtcdMember killed = leader();
-        outlive(killed, other(killed), "leader-down");
+        assertQuorumWithout(killed, other(killed), "leader-down");
 
-        assertThat(java.taken())
+        assertThat(java.receivedTypes())
                 .contains(MessageType.MsgApp, MessageType.MsgHeartbeat, MessageType.MsgVote)
                 .contains(MessageType.MsgSnap, MessageType.MsgReadIndexResp);
         assertThat(java.failures()).isEmpty();
         assertThat(java.removals()).isEmpty();
-        Explanations ofTheBreak = new Explanations();
-        ofTheBreak.breaks("c", java.id().toString());
-        assertThat(complaints()).allMatch(ofTheBreak::hold);
+        ExpectedWarnings expected = new ExpectedWarnings();
+        expected.markDisrupted("c", java.id().toString());
+        assertThat(warnings()).allMatch(expected::matches);
     }
 
     /** Returns the revision of a snapshot file. etcd's tool reads the entire file, which also validates it. */
     private long revisionOf(Path snapshotData) {
         JsonObject status = JsonParser.parseString(Command.of(
-                                release.restorer(), "snapshot", "status", snapshotData.toString(), "--write-out=json")
-                        .timeout(PATIENCE)
+                                release.snapshotTool(),
+                                "snapshot",
+                                "status",
+                                snapshotData.toString(),
+                                "--write-out=json")
+                        .timeout(TIMEOUT)
                         .check())
                 .getAsJsonObject();
         return status.get("revision").getAsLong();

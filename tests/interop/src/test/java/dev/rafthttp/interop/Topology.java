@@ -11,14 +11,14 @@ interface Topology extends AutoCloseable {
         /** Direct connections between members; the baseline. */
         DIRECT {
             @Override
-            Topology open(String token, Path folder) {
+            Topology open(String token, Path directory) {
                 return new DirectTopology();
             }
         },
         /** Direct connections, with each member in its own network namespace. */
         DIRECT_ON_HOSTS {
             @Override
-            Topology open(String token, Path folder) {
+            Topology open(String token, Path directory) {
                 Namespaces namespaces = new Namespaces();
                 return new DirectTopology() {
                     @Override
@@ -38,7 +38,7 @@ interface Topology extends AutoCloseable {
         /** Direct connections, with all members in one network namespace. */
         DIRECT_ON_ONE_HOST {
             @Override
-            Topology open(String token, Path folder) {
+            Topology open(String token, Path directory) {
                 Namespaces namespaces = new Namespaces();
                 Host host = namespaces.host("all");
                 return new DirectTopology() {
@@ -60,77 +60,79 @@ interface Topology extends AutoCloseable {
         /** A single relay that only forwards messages. */
         PLAIN_RELAY {
             @Override
-            Topology open(String token, Path folder) {
-                return new OneRelayTopology(token, folder, PeerCertificates.NONE);
+            Topology open(String token, Path directory) {
+                return new OneRelayTopology(token, directory, PeerCertificates.NONE);
             }
         },
         /** A single relay that also checks Raft safety. */
         ONE_RELAY {
             @Override
-            Topology open(String token, Path folder) {
-                return new OneRelayTopology(token, folder, PeerCertificates.NONE, OneRelayTopology.CHECK_SAFETY);
+            Topology open(String token, Path directory) {
+                return new OneRelayTopology(token, directory, PeerCertificates.NONE, OneRelayTopology.CHECK_SAFETY);
             }
         },
         /** Like {@link #ONE_RELAY}, with fault injection enabled. */
         ONE_RELAY_WITH_FAULTS {
             @Override
-            Topology open(String token, Path folder) {
+            Topology open(String token, Path directory) {
                 return new OneRelayTopology(
-                        token, folder, PeerCertificates.NONE, OneRelayTopology.CHECK_SAFETY, "--enable-faults");
+                        token, directory, PeerCertificates.NONE, OneRelayTopology.CHECK_SAFETY, "--enable-faults");
             }
         },
         /** Like {@link #ONE_RELAY}, with TLS on both sides of the relay. */
         ONE_RELAY_TLS {
             @Override
-            Topology open(String token, Path folder) {
-                return new OneRelayTopology(token, folder, PeerCertificates.in(folder), OneRelayTopology.CHECK_SAFETY);
+            Topology open(String token, Path directory) {
+                return new OneRelayTopology(
+                        token, directory, PeerCertificates.in(directory), OneRelayTopology.CHECK_SAFETY);
             }
         },
         /** One relay per member, with each pair in its own network namespace. */
         RELAY_EACH {
             @Override
-            Topology open(String token, Path folder) {
-                return new RelayEachTopology(token, folder, PeerCertificates.NONE);
+            Topology open(String token, Path directory) {
+                return new RelayEachTopology(token, directory, PeerCertificates.NONE);
             }
         },
         /** One relay per member, with TLS on every hop. */
         RELAY_EACH_TLS {
             @Override
-            Topology open(String token, Path folder) {
-                return new RelayEachTopology(token, folder, PeerCertificates.in(folder));
+            Topology open(String token, Path directory) {
+                return new RelayEachTopology(token, directory, PeerCertificates.in(directory));
             }
         },
         /** Like {@link #RELAY_EACH_TLS}, with compressed uplinks. */
         RELAY_EACH_TLS_ZSTD {
             @Override
-            Topology open(String token, Path folder) {
-                return new RelayEachTopology(token, folder, PeerCertificates.in(folder), "--peer-compression=zstd");
+            Topology open(String token, Path directory) {
+                return new RelayEachTopology(
+                        token, directory, PeerCertificates.in(directory), "--peer-compression=zstd");
             }
         },
         /** A single relay that discovers membership changes automatically. */
         FOLLOWING_RELAY {
             @Override
-            Topology open(String token, Path folder) {
-                return new FollowingTopology(token, folder, false, PeerCertificates.NONE);
+            Topology open(String token, Path directory) {
+                return new FollowingTopology(token, directory, false, PeerCertificates.NONE);
             }
         },
         /** One relay per member, each discovering membership changes automatically. */
         FOLLOWING_RELAY_EACH {
             @Override
-            Topology open(String token, Path folder) {
-                return new FollowingTopology(token, folder, true, PeerCertificates.NONE);
+            Topology open(String token, Path directory) {
+                return new FollowingTopology(token, directory, true, PeerCertificates.NONE);
             }
         },
         /** One relay per member, with TLS on every hop. */
         FOLLOWING_RELAY_EACH_TLS {
             @Override
-            Topology open(String token, Path folder) {
-                return new FollowingTopology(token, folder, true, PeerCertificates.in(folder));
+            Topology open(String token, Path directory) {
+                return new FollowingTopology(token, directory, true, PeerCertificates.in(directory));
             }
         };
 
         /** @param token the initial cluster token, from which member IDs are derived */
-        abstract Topology open(String token, Path folder);
+        abstract Topology open(String token, Path directory);
     }
 
     /** Allocates a host and URLs for a new member without starting any process. */

@@ -41,8 +41,8 @@ class UrlReuseIT {
 
     private static final Pattern TRACER = Pattern.compile("a MsgTimeoutNow message with .* \\[term: 1]$");
 
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
 
     static Stream<Arguments> cases() {
         List<String> versions = EtcdRelease.versions();
@@ -56,13 +56,13 @@ class UrlReuseIT {
 
     @ParameterizedTest(name = "etcd {0}, member down: {1}, relay restart: {2}")
     @MethodSource("cases")
-    void shouldDeliverOnlyToAddresseeWhenMemberMovesOrIsReplaced(String version, boolean isDown, boolean restartsRelay)
+    void shouldNotMisrouteMessagesWhenMemberMovesOrIsReplaced(String version, boolean isDown, boolean restartsRelay)
             throws IOException {
-        try (RelayedCluster cluster = new RelayedCluster(version, Topology.Form.FOLLOWING_RELAY, folder);
+        try (RelayedCluster cluster = new RelayedCluster(version, Topology.Form.FOLLOWING_RELAY, directory);
                 ChildProcess tracer = startTracer(cluster)) {
             EtcdMember c = cluster.member(C);
-            await("a tracer at c")
-                    .atMost(ClusterScenarios.PATIENCE)
+            await("tracer to reach member c")
+                    .atMost(ClusterScenarios.TIMEOUT)
                     .until(() -> !tracersAt(c).isEmpty());
             Runnable reuse = () -> {
                 cluster.move(C, SECOND_ADDRESS);
@@ -104,7 +104,7 @@ class UrlReuseIT {
                 .setTo(Long.parseUnsignedLong(etcd.idOf(cluster.member(C)), 16))
                 .setTerm(1)
                 .build();
-        Path body = Files.write(folder.resolve("tracer"), tracer.toByteArray());
+        Path body = Files.write(directory.resolve("tracer"), tracer.toByteArray());
         List<String> command = new ArrayList<>(List.of("sh", "-c", "while sleep 0.2; do curl \"$@\"; done", "tracer"));
         command.addAll(List.of("-sS", "--noproxy", "*", "--max-time", "5", "--data-binary", "@" + body));
         command.addAll(List.of("-H", "X-Etcd-Cluster-ID: " + etcd.clusterId(), "-H", "X-Server-From: " + from));
@@ -113,7 +113,7 @@ class UrlReuseIT {
         command.addAll(List.of("-H", "X-Min-Cluster-Version: 3.0.0", "-H", "Content-Type: application/protobuf"));
         Stream.of(FIRST_ADDRESS, SECOND_ADDRESS, THIRD_ADDRESS)
                 .forEach(address -> command.add(cluster.address(address).frontend() + "/raft"));
-        return cluster.member(A).urls().host().start(command, folder.resolve("tracer.log"));
+        return cluster.member(A).urls().host().start(command, directory.resolve("tracer.log"));
     }
 
     private static List<LogScan.Line> tracersAt(EtcdMember member) {

@@ -34,10 +34,10 @@ import org.slf4j.LoggerFactory;
 @Tag("etcd-versions")
 class VersionMatrixIT {
     private static final Logger LOG = LoggerFactory.getLogger(VersionMatrixIT.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
     /** Exceeds the 5,000 entries that a leader retains for slow followers. */
-    private static final int MANY = 6_000;
+    private static final int PUTS_TO_FORCE_SNAPSHOT = 6_000;
 
     private static final int MEGABYTES = 150;
 
@@ -48,10 +48,10 @@ class VersionMatrixIT {
     private static final String SNAPSHOTS = "--snapshot-count=100";
 
     /** The interval of etcd's periodic corruption check. */
-    private static final Duration CORRUPTION_CHECKS = Duration.ofSeconds(15);
+    private static final Duration CORRUPTION_CHECK_INTERVAL = Duration.ofSeconds(15);
 
     /** The minimum number of completed operations for a meaningful linearizability check. */
-    private static final int ENOUGH_OPERATIONS = 500;
+    private static final int MIN_OPERATIONS = 500;
 
     private final AcknowledgedWrites written = new AcknowledgedWrites();
     private int loads;
@@ -60,8 +60,8 @@ class VersionMatrixIT {
     @AutoClose
     private EtcdCluster cluster;
 
-    @TempDir(factory = MemoryFolder.class, cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    @TempDir(factory = InMemoryTempDirFactory.class, cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
 
     static Stream<MatrixPlan> plans() {
         Pattern selected = Pattern.compile(System.getProperty("etcd.clusters", ""));
@@ -71,11 +71,11 @@ class VersionMatrixIT {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("plans")
-    void shouldStayLinearizableAndLoseNoWrite(MatrixPlan plan) {
+    void shouldRemainLinearizableAcrossEtcdVersions(MatrixPlan plan) {
         releases = plan.versions().stream()
-                .map(version -> EtcdRelease.of(version).withCorruptionChecks(CORRUPTION_CHECKS))
+                .map(version -> EtcdRelease.of(version).withCorruptionChecks(CORRUPTION_CHECK_INTERVAL))
                 .toList();
-        cluster = EtcdCluster.start(releases.get(0), plan.form(), folder, SNAPSHOTS);
+        cluster = EtcdCluster.start(releases.get(0), plan.form(), directory, SNAPSHOTS);
         int operations;
         try (History history = History.start(cluster, "history")) {
             if (plan.kind() == MatrixPlan.Kind.UPGRADE) {
@@ -87,32 +87,32 @@ class VersionMatrixIT {
                 faults();
                 // Must run before a member is added, because etcd suspends compaction for 30 s after a snapshot.
                 snapshot();
-                changes();
+                membershipChanges();
                 leases();
-                upkeep();
+                maintenance();
             }
             compareData();
-            operations = Porcupine.assertLinearizable(history.write(folder.resolve("history")));
+            operations = Porcupine.assertLinearizable(history.write(directory.resolve("history")));
         }
-        assertThat(operations).as("completed operations").isGreaterThan(ENOUGH_OPERATIONS);
-        step("what clients saw is linearizable");
+        assertThat(operations).as("completed operations").isGreaterThan(MIN_OPERATIONS);
+        step("linearizability check");
         cluster.awaitHealthy();
         cluster.assertSameHash();
         for (EtcdMember member : cluster.members()) {
-            Puts.assertKept(written, cluster.client(member));
+            Puts.assertRetained(written, cluster.client(member));
         }
-        step("all acknowledged puts are there, and the hashes of all members are equal");
+        step("acknowledged puts retained and member hashes equal");
         assertThat(cluster.topology().relays()).allSatisfy(relay -> {
             assertThat(RelayStatus.of(relay.status()).undecodable())
                     .as("decode errors and corrupt streams")
                     .isZero();
             assertThat(relay.safety().getAsJsonArray("violations")).isEmpty();
         });
-        step("the relays decoded every message, and saw no safety violation");
+        step("no decode errors or safety violations in the relays");
     }
 
-    private void step(String what) {
-        LOG.info("passed: {}", what);
+    private void step(String description) {
+        LOG.info("passed: {}", description);
     }
 
     private WriteLoad load() {
@@ -137,14 +137,14 @@ class VersionMatrixIT {
             ClusterScenarios.awaitPuts(load, 200);
             leader.restart();
             cluster.awaitHealthy();
-            step("the leader is killed, and starts again");
+            step("leader crash and restart");
 
             EtcdMember paused = cluster.followers().get(0);
             paused.process().suspend();
             ClusterScenarios.awaitPuts(load, 1_000);
             paused.process().resume();
             cluster.awaitHealthy();
-            step("a follower is paused");
+            step("follower pause and resume");
 
             Relay relay = cluster.topology().relays().get(0);
             relay.process().kill();
@@ -152,16 +152,16 @@ class VersionMatrixIT {
             relay.awaitReady();
             cluster.awaitHealthy();
             ClusterScenarios.awaitPuts(load, 200);
-            step("a relay is killed, and starts again");
+            step("relay crash and restart");
 
             EtcdMember next = cluster.followers().get(0);
-            cluster.handOverTo(next);
+            cluster.transferLeadershipTo(next);
             ClusterScenarios.awaitPuts(load, 200);
-            step("the leader hands over to another member (`move-leader`)");
+            step("leadership transfer (`move-leader`)");
         }
     }
 
-    private void changes() {
+    private void membershipChanges() {
         EtcdMember added = cluster.addLearner("d");
         cluster.promote(
                 added,
@@ -171,19 +171,19 @@ class VersionMatrixIT {
                         .orElseThrow());
         cluster.awaitHealthy();
         Puts.complete(cluster, cluster.members(), written, "four", 200, 64);
-        step("a learner is added, and promoted by a request to a follower");
+        step("learner addition and promotion through a follower");
 
         cluster.remove(added);
-        assertThat(added.process().endsWithin(PATIENCE))
-                .as("whether the removed member ended by itself")
+        assertThat(added.process().endsWithin(TIMEOUT))
+                .as("removed member exited")
                 .isTrue();
-        step("a member is removed");
+        step("member removal");
 
         EtcdMember moving = cluster.followers().get(0);
         cluster.move(moving);
         cluster.awaitHealthy();
         Puts.complete(cluster, List.of(moving), written, "moved", 200, 64);
-        step("a member gets another peer URL (`member update`)");
+        step("peer URL change (`member update`)");
     }
 
     private void leases() {
@@ -195,7 +195,7 @@ class VersionMatrixIT {
         assertThat(follower.run("lease", "timetolive", lease)).contains("granted with TTL(600s)");
         follower.run("lease", "revoke", lease);
         assertThat(follower.run("get", "leased")).isEmpty();
-        step("a lease is granted, renewed, listed and revoked at a follower");
+        step("lease grant, renewal, listing and revocation through a follower");
     }
 
     private void snapshot() {
@@ -204,23 +204,23 @@ class VersionMatrixIT {
         others.remove(follower);
         follower.process().kill();
         Puts.complete(cluster, others, written, "megabyte", MEGABYTES, 1 << 20);
-        Puts.complete(cluster, others, written, "many", MANY, 64);
+        Puts.complete(cluster, others, written, "many", PUTS_TO_FORCE_SNAPSHOT, 64);
         follower.restart();
         cluster.awaitHealthy();
         assertThat(LogScan.lines(follower.name(), follower.log(), Instant.EPOCH))
-                .as("the follower applies a snapshot")
+                .as("follower applied a snapshot")
                 .anyMatch(line -> line.message().equals("applied snapshot"));
-        step("a follower that was away gets a snapshot of more than " + MEGABYTES + " MB");
+        step("follower catch-up from a snapshot larger than " + MEGABYTES + " MB");
     }
 
-    private void upkeep() {
+    private void maintenance() {
         cluster.etcdctl().run("compact", Long.toString(revision() - 100));
         cluster.etcdctl().run("defrag", "--command-timeout=60s");
         cluster.awaitHealthy();
         for (EtcdMember member : cluster.members()) {
             assertThat(read(member, true)).isPositive();
         }
-        step("the history is compacted, all members are defragmented, and each serves a serializable read");
+        step("compaction, defragmentation and serializable reads");
     }
 
     /**
@@ -230,14 +230,14 @@ class VersionMatrixIT {
     private void compareData() {
         Instant since = Instant.now();
         String others = "\"number-of-peers-checked\":" + (cluster.members().size() - 1);
-        await("a comparison of all members' data")
-                .atMost(PATIENCE)
+        await("corruption check to cover all members")
+                .atMost(TIMEOUT)
                 .until(() -> cluster.members().stream()
                         .flatMap(member -> LogScan.lines(member.name(), member.log(), since).stream())
                         .anyMatch(line -> line.message().equals("finished peer corruption check")
                                 && line.text().contains(others)));
         assertThat(cluster.etcdctl().run("alarm", "list")).isEmpty();
-        step("etcd's own corruption check compares the data of all members");
+        step("etcd corruption check");
     }
 
     private long revision() {
@@ -251,11 +251,11 @@ class VersionMatrixIT {
                     .get(
                             ByteSequence.from("megabyte/00000000", StandardCharsets.UTF_8),
                             GetOption.builder().withSerializable(serializable).build())
-                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             assertThat(response.getKvs()).hasSize(1);
             return response.getHeader().getRevision();
         } catch (Exception e) {
-            throw new IllegalStateException("cannot read at member " + member.name(), e);
+            throw new IllegalStateException("cannot read from member " + member.name(), e);
         }
     }
 
@@ -266,7 +266,7 @@ class VersionMatrixIT {
             for (EtcdRelease release : releases.subList(1, releases.size())) {
                 replaceAll(load, release);
             }
-            step("all members go to each next version, one by one, while clients write");
+            step("rolling upgrade under load");
             EtcdRelease newest = releases.get(releases.size() - 1);
             EtcdRelease before = releases.get(releases.size() - 2);
             // The cluster version is raised a few seconds after the last member is upgraded, so retry the downgrade.
@@ -277,18 +277,18 @@ class VersionMatrixIT {
                             .map(member -> member.urls().client())
                             .toList());
             Instant since = Instant.now();
-            await("the downgrade to " + target)
-                    .atMost(PATIENCE)
+            await("downgrade to " + target)
+                    .atMost(TIMEOUT)
                     .untilAsserted(() -> assertThatCode(() -> etcdctl.run("downgrade", "enable", target))
                             .doesNotThrowAnyException());
             // The older version rejects the data directory until its schema has been downgraded.
-            await("data in the format of " + target)
-                    .atMost(PATIENCE)
+            await("schema downgrade to " + target)
+                    .atMost(TIMEOUT)
                     .until(() -> cluster.members().stream()
                             .allMatch(member -> LogScan.lines(member.name(), member.log(), since).stream()
                                     .anyMatch(line -> line.message().equals("The server is ready to downgrade"))));
             replaceAll(load, before);
-            step("all members go back by one version (`downgrade enable`)");
+            step("rolling downgrade by one version (`downgrade enable`)");
         }
     }
 

@@ -15,11 +15,11 @@ final class Flow {
     private long reordered;
 
     /** Stores a sequence number in the message's index field and the send time in its commit field. */
-    synchronized Message.Builder number(Message.Builder message) {
+    synchronized Message.Builder stamp(Message.Builder message) {
         return message.setIndex(++sent).setCommit(System.nanoTime() - ORIGIN_NANOS);
     }
 
-    synchronized void arrived(Message message) {
+    synchronized void onReceive(Message message) {
         latencies.add(System.nanoTime() - ORIGIN_NANOS - message.getCommit());
         if (message.getIndex() <= highest) {
             reordered++;

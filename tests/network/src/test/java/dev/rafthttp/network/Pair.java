@@ -91,20 +91,25 @@ final class Pair implements AutoCloseable {
     private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
 
     /** Starts both members. Call {@link #connect} to add them as peers. */
-    Pair(Dialect dialect, URI leaderListens, URI followerListens, Path folder) {
-        this(leaderListens, followerListens, folder, builder -> builder.peerDialect(dialect));
+    Pair(Dialect dialect, URI leaderListenUrl, URI followerListenUrl, Path directory) {
+        this(leaderListenUrl, followerListenUrl, directory, builder -> builder.peerDialect(dialect));
     }
 
-    Pair(URI leaderListens, URI followerListens, Path folder, UnaryOperator<JettyRaftTransport.Builder> options) {
-        followerStore = new FileSnapshotStore(folder.resolve(followerId.toString()));
-        leader = member(leaderId, options, leaderListens, new FileSnapshotStore(folder.resolve(leaderId.toString())));
-        follower = member(followerId, options, followerListens, followerStore);
+    Pair(
+            URI leaderListenUrl,
+            URI followerListenUrl,
+            Path directory,
+            UnaryOperator<JettyRaftTransport.Builder> options) {
+        followerStore = new FileSnapshotStore(directory.resolve(followerId.toString()));
+        leader = member(
+                leaderId, options, leaderListenUrl, new FileSnapshotStore(directory.resolve(leaderId.toString())));
+        follower = member(followerId, options, followerListenUrl, followerStore);
     }
 
     private JettyRaftTransport member(
-            MemberId id, UnaryOperator<JettyRaftTransport.Builder> options, URI listens, FileSnapshotStore store) {
+            MemberId id, UnaryOperator<JettyRaftTransport.Builder> options, URI listenUrl, FileSnapshotStore store) {
         JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1)))
-                .listen(listens.getHost(), listens.getPort())
+                .listen(listenUrl.getHost(), listenUrl.getPort())
                 .snapshotReceiver(store)
                 .listener(peer -> new PeerListener() {
                     @Override
@@ -132,13 +137,13 @@ final class Pair implements AutoCloseable {
             Message message = envelope.message();
             switch (message.getType()) {
                 case MsgHeartbeat -> {
-                    heartbeats.arrived(message);
+                    heartbeats.onReceive(message);
                     follower.send(responses
-                            .number(message(MessageType.MsgHeartbeatResp, followerId, leaderId))
+                            .stamp(message(MessageType.MsgHeartbeatResp, followerId, leaderId))
                             .build());
                 }
-                case MsgHeartbeatResp -> responses.arrived(message);
-                case MsgApp -> apps.arrived(message);
+                case MsgHeartbeatResp -> responses.onReceive(message);
+                case MsgApp -> apps.onReceive(message);
                 default -> {}
             }
             return ACCEPTED;
@@ -168,7 +173,7 @@ final class Pair implements AutoCloseable {
 
     /** Waits for all four streams, then resets the counters to discard dials made before both peers were added. */
     void awaitAttached() {
-        await("the streams of " + this)
+        await("streams to attach between " + this)
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> streams().allMatch(LaneStatus::attached));
         List.of(unreachable, slow, cuts).forEach(count -> count.set(0));
@@ -197,7 +202,7 @@ final class Pair implements AutoCloseable {
     }
 
     /** Returns whether a log line mentions either member. */
-    boolean isNamedIn(String line) {
+    boolean isMentionedIn(String line) {
         return line.contains(leaderId.toString()) || line.contains(followerId.toString());
     }
 
@@ -225,7 +230,7 @@ final class Pair implements AutoCloseable {
     private void tick(Load load, long tick, boolean withLarge) {
         if (tick % TICKS_PER_HEARTBEAT == 0) {
             leader.send(heartbeats
-                    .number(message(MessageType.MsgHeartbeat, leaderId, followerId))
+                    .stamp(message(MessageType.MsgHeartbeat, leaderId, followerId))
                     .build());
         }
         long due = (tick + 1) * load.appsPerSecond / TICKS_PER_SECOND - tick * load.appsPerSecond / TICKS_PER_SECOND;
@@ -292,7 +297,7 @@ final class Pair implements AutoCloseable {
 
     private Message app(ByteString data) {
         Message.Builder app =
-                apps.number(message(MessageType.MsgApp, leaderId, followerId)).setLogTerm(1);
+                apps.stamp(message(MessageType.MsgApp, leaderId, followerId)).setLogTerm(1);
         return app.addEntries(Entry.newBuilder()
                         .setTerm(1)
                         .setIndex(app.getIndex() + 1)

@@ -39,7 +39,7 @@ class ProxiesIT {
 
     /** Contains the proxy logs, so it is kept on failure. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private static Path folder;
+    private static Path directory;
 
     private static boolean isWarm;
 
@@ -50,14 +50,14 @@ class ProxiesIT {
     private record Case(String name, Pair pair, URI leaderUrl, URI followerUrl) {}
 
     @BeforeAll
-    static void trustTheProxies() throws Exception {
-        Path store = folder.resolve("trust.p12");
+    static void installTrustStore() throws Exception {
+        Path store = directory.resolve("trust.p12");
         Command.of(
                         Jvm.JAVA.resolveSibling("keytool"),
                         "-importcert",
                         "-noprompt",
                         "-file",
-                        ReverseProxy.certificate(folder),
+                        ReverseProxy.certificate(directory),
                         "-keystore",
                         store,
                         "-storepass",
@@ -68,7 +68,7 @@ class ProxiesIT {
     }
 
     @AfterAll
-    static void trustAsBefore() {
+    static void restoreTrustStore() {
         System.clearProperty(TRUST_STORE);
         System.clearProperty(TRUST_STORE + "Password");
     }
@@ -87,7 +87,7 @@ class ProxiesIT {
     }
 
     @Test
-    void shouldLoseNothingWhenBehindDefaultNginxOrGoForSeconds() throws Exception {
+    void shouldDeliverAllMessagesThroughDefaultNginxAndGoProxies() throws Exception {
         Pair nginx = add(Program.NGINX, Configuration.DEFAULT, false, Dialect.PUSH);
         add(Program.NGINX, Configuration.DEFAULT, false, Dialect.ETCD);
         add(Program.GO, Configuration.DEFAULT, false, Dialect.PUSH);
@@ -100,11 +100,11 @@ class ProxiesIT {
 
     @Test
     @Tag("network")
-    void shouldLoseNothingWhenProxiesHaveTheirDefaultConfiguration() throws Exception {
+    void shouldDeliverAllMessagesWhenProxiesUseDefaults() throws Exception {
         warmUp();
         URI leader = FreeUrls.next();
         URI follower = FreeUrls.next();
-        cases.add(new Case("direct", new Pair(Dialect.PUSH, leader, follower, folder), leader, follower));
+        cases.add(new Case("direct", new Pair(Dialect.PUSH, leader, follower, directory), leader, follower));
         addAll(Configuration.DEFAULT);
 
         // Always exceed the default 60 s request timeout of nginx and Traefik.
@@ -112,7 +112,7 @@ class ProxiesIT {
 
         assertNothingLost();
         assertThat(cases).allSatisfy(each -> {
-            assertThat(each.pair.unreachable).as("unreachable").hasValue(0);
+            assertThat(each.pair.unreachable).as("unreachable reports").hasValue(0);
             assertThat(warnings(each)).hasSizeLessThanOrEqualTo(MAX_WARNINGS);
         });
         printPeakRates();
@@ -120,7 +120,7 @@ class ProxiesIT {
 
     @Test
     @Tag("network")
-    void shouldPassStreamsAndSnapshotsWhenProxiesHaveTheirBestConfiguration() throws Exception {
+    void shouldStreamMessagesAndSnapshotsWhenProxiesAreTuned() throws Exception {
         warmUp();
         addAll(Configuration.BEST);
 
@@ -160,7 +160,7 @@ class ProxiesIT {
         URI follower = FreeUrls.next();
         URI leaderUrl = proxy(program, configuration, tls, leader);
         URI followerUrl = proxy(program, configuration, tls, follower);
-        Pair pair = new Pair(dialect, leader, follower, folder);
+        Pair pair = new Pair(dialect, leader, follower, directory);
         cases.add(new Case(
                 program + (tls ? ", TLS" : "") + (dialect == Dialect.ETCD ? ", etcd" : ""),
                 pair,
@@ -170,7 +170,7 @@ class ProxiesIT {
     }
 
     private URI proxy(Program program, Configuration configuration, boolean tls, URI member) throws IOException {
-        ReverseProxy proxy = new ReverseProxy(program, configuration, member, folder);
+        ReverseProxy proxy = new ReverseProxy(program, configuration, member, directory);
         proxies.add(proxy);
         return tls ? proxy.tlsUrl() : proxy.url();
     }
@@ -187,21 +187,22 @@ class ProxiesIT {
     private void assertNothingLost() {
         try {
             await().untilAsserted(() -> assertThat(cases)
-                    .allSatisfy(
-                            each -> assertThat(each.pair.missing()).as("lost").isZero()));
+                    .allSatisfy(each ->
+                            assertThat(each.pair.missing()).as("lost messages").isZero()));
         } finally {
             printResults();
         }
         assertThat(cases)
-                .allSatisfy(each ->
-                        assertThat(each.pair.reordered()).as("reordered").isZero());
+                .allSatisfy(each -> assertThat(each.pair.reordered())
+                        .as("reordered messages")
+                        .isZero());
     }
 
     /** Returns the warnings for a case, including those that mention no member. */
-    private List<String> warnings(Case of) {
+    private List<String> warnings(Case testCase) {
         return log.warnings().stream()
-                .filter(line ->
-                        of.pair.isNamedIn(line) || cases.stream().noneMatch(other -> other.pair.isNamedIn(line)))
+                .filter(line -> testCase.pair.isMentionedIn(line)
+                        || cases.stream().noneMatch(other -> other.pair.isMentionedIn(line)))
                 .toList();
     }
 

@@ -38,7 +38,7 @@ class SnapshotsIT {
     private static final int MB = 1_000_000;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final Deque<AutoCloseable> running = new ArrayDeque<>();
 
@@ -50,14 +50,14 @@ class SnapshotsIT {
     }
 
     @Test
-    void shouldArriveWhenProxiesHaveTheirDefaultConfiguration() throws IOException {
+    void shouldDeliverSnapshotWhenProxiesUseDefaults() throws IOException {
         Path data = data(200);
         Map<Program, Pair> pairs = new EnumMap<>(Program.class);
         for (Program program : Program.values()) {
             URI leader = FreeUrls.next();
             URI follower = FreeUrls.next();
-            ReverseProxy proxy = started(new ReverseProxy(program, Configuration.DEFAULT, follower, folder));
-            Pair pair = started(new Pair(Dialect.PUSH, leader, follower, folder));
+            ReverseProxy proxy = closeAfterTest(new ReverseProxy(program, Configuration.DEFAULT, follower, directory));
+            Pair pair = closeAfterTest(new Pair(Dialect.PUSH, leader, follower, directory));
             pair.connect(leader, proxy.url());
             pair.awaitAttached();
             pairs.put(program, pair);
@@ -77,7 +77,7 @@ class SnapshotsIT {
     }
 
     @Test
-    void shouldNotExceedTheLimitWhenTheLinkIsFaster() throws IOException {
+    void shouldEnforceRateLimitWhenLinkIsFaster() throws IOException {
         Path data = data(400);
         for (Dialect dialect : Dialect.values()) {
             Pair pair = onLoopback(dialect);
@@ -88,18 +88,19 @@ class SnapshotsIT {
     }
 
     @Test
-    void shouldLoseNoHeartbeatWhenASnapshotIsLimitedToMostOfTheLink() throws IOException {
+    void shouldDeliverHeartbeatsWhenSnapshotUsesMostBandwidth() throws IOException {
         Path data = data(30);
-        Pair pair = across(new Link(80, 0, 10)).push;
+        Pair pair = startWan(new Link(80, 0, 10)).push;
 
         CompletableFuture<Void> heartbeats = pair.send(new Load(0, 0, 0), Duration.ofSeconds(30));
         report("10 Mbit/s link, 1 MB/s", pair, data, send(pair, data, MB));
         heartbeats.join();
 
-        await().untilAsserted(() -> assertThat(pair.missing()).as("lost").isZero());
+        await().untilAsserted(
+                        () -> assertThat(pair.missing()).as("lost messages").isZero());
         System.out.println(String.format(
                 Locale.ROOT,
-                "%d heartbeats, p50 %.0f ms, p99 %.0f ms; %s cuts, %s times unreachable",
+                "%d heartbeats, p50 %.0f ms, p99 %.0f ms; %s stream failures, %s unreachable reports",
                 pair.heartbeats.received(),
                 pair.heartbeats.latencyMillis(0.5),
                 pair.heartbeats.latencyMillis(0.99),
@@ -109,9 +110,9 @@ class SnapshotsIT {
     }
 
     @Test
-    void shouldArriveInBothDialectsWhenTheLinkIsLong() throws IOException {
+    void shouldDeliverSnapshotInBothDialectsWhenLatencyIsHigh() throws IOException {
         Path data = data(200);
-        Wan wan = across(new Link(80, 0, 1_000));
+        Wan wan = startWan(new Link(80, 0, 1_000));
 
         report("80 ms, upload", wan.push, data, send(wan.push, data, 0));
         report("80 ms, single request", wan.etcd, data, send(wan.etcd, data, 0));
@@ -143,7 +144,7 @@ class SnapshotsIT {
     }
 
     private Path data(int megabytes) throws IOException {
-        Path file = folder.resolve("data");
+        Path file = directory.resolve("data");
         Random random = new Random(megabytes);
         byte[] bytes = new byte[MB];
         try (OutputStream out = Files.newOutputStream(file)) {
@@ -158,22 +159,22 @@ class SnapshotsIT {
     private Pair onLoopback(Dialect dialect) {
         URI leader = FreeUrls.next();
         URI follower = FreeUrls.next();
-        Pair pair = started(new Pair(dialect, leader, follower, folder));
+        Pair pair = closeAfterTest(new Pair(dialect, leader, follower, directory));
         pair.connect(leader, follower);
         pair.awaitAttached();
         return pair;
     }
 
-    private Wan across(Link link) {
-        Path program = folder.resolve("wan");
+    private Wan startWan(Link link) {
+        Path program = directory.resolve("wan");
         Toolchains.go("tests/network/wan", "build", "-o", program, ".").check();
-        Wan wan = started(new Wan(program, link, folder));
+        Wan wan = closeAfterTest(new Wan(program, link, directory));
         wan.connect();
         wan.pairs().forEach(Pair::awaitAttached);
         return wan;
     }
 
-    private <T extends AutoCloseable> T started(T resource) {
+    private <T extends AutoCloseable> T closeAfterTest(T resource) {
         running.push(resource);
         return resource;
     }

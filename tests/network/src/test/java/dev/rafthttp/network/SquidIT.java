@@ -74,12 +74,14 @@ class SquidIT {
         squid = Command.of(Command.find("squid"), "-N", "-d1", "-n", "rafthttp" + PROXY.getPort(), "-f", "squid.conf")
                 .in(directory)
                 .start(directory.resolve("squid.log"));
-        await("Squid listens").ignoreExceptionsInstanceOf(IOException.class).until(() -> {
-            assertThat(squid.isAlive()).as(squid.output()).isTrue();
-            try (Socket socket = new Socket(PROXY.getHost(), PROXY.getPort())) {
-                return socket.isConnected();
-            }
-        });
+        await("Squid to accept connections")
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> {
+                    assertThat(squid.isAlive()).as(squid.output()).isTrue();
+                    try (Socket socket = new Socket(PROXY.getHost(), PROXY.getPort())) {
+                        return socket.isConnected();
+                    }
+                });
     }
 
     @AfterAll
@@ -92,7 +94,7 @@ class SquidIT {
     }
 
     @AfterEach
-    void checkThatNoPasswordIsLogged() {
+    void assertPasswordNotLogged() {
         log.close();
         assertThat(log.texts()).noneMatch(line -> line.contains("s3cr"));
     }
@@ -108,7 +110,7 @@ class SquidIT {
 
     @ParameterizedTest
     @EnumSource
-    void shouldCarryMessagesAndSnapshotsWhenTheCredentialsAreRight(Dialect dialect) {
+    void shouldTunnelMessagesAndSnapshotsWhenCredentialsAreValid(Dialect dialect) {
         try (Pair pair = pair(CREDENTIALS, PROXY, dialect)) {
             pair.connect(LEADER, FOLLOWER);
             pair.awaitAttached();
@@ -122,41 +124,41 @@ class SquidIT {
         }
     }
 
-    private void assertLogged(String credentials, URI proxy, URI follower, String... words) {
+    private void assertLogged(String credentials, URI proxy, URI follower, String... fragments) {
         try (Pair pair = pair(credentials, proxy, Dialect.PUSH)) {
             pair.connect(LEADER, follower);
 
             await().untilAsserted(() -> assertThat(log.warnings())
                     .anySatisfy(line -> assertThat(line)
                             .contains("the forward proxy at " + proxy.getAuthority())
-                            .contains(words)));
+                            .contains(fragments)));
         }
     }
 
     @Test
-    void shouldNameThePortWhenSquidDoesNotAllowIt() {
+    void shouldLogPortWhenSquidDeniesConnect() {
         URI other = FreeUrls.next();
 
         assertLogged(CREDENTIALS, PROXY, other, "403 Forbidden", "must allow CONNECT to port " + other.getPort());
     }
 
     @Test
-    void shouldAskForCredentialsWhenThereAreNone() {
+    void shouldLogHintWhenCredentialsAreMissing() {
         assertLogged("", PROXY, FOLLOWER, "407", "it needs credentials");
     }
 
     @Test
-    void shouldBlameTheCredentialsWhenTheyAreWrong() {
+    void shouldLogAuthenticationFailureWhenPasswordIsWrong() {
         assertLogged("raft:s3cret@", PROXY, FOLLOWER, "407", "it rejects the user or password");
     }
 
     @Test
-    void shouldBlameThePeerWhenSquidCannotReachIt() {
+    void shouldLogUnreachablePeerWhenSquidCannotConnect() {
         assertLogged(CREDENTIALS, PROXY, DOWN, "503", "cannot resolve or reach the peer");
     }
 
     @Test
-    void shouldBlameTheProxyWhenItIsDown() {
+    void shouldLogConnectionFailureWhenProxyIsDown() {
         assertLogged(CREDENTIALS, DOWN, FOLLOWER, "Connection refused");
     }
 }

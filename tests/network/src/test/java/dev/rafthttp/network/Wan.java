@@ -35,7 +35,7 @@ final class Wan implements AutoCloseable {
     private final URI pushPort = FreeUrls.next();
     private final URI etcdPort = FreeUrls.next();
 
-    Wan(Path program, Link link, Path folder) {
+    Wan(Path program, Link link, Path directory) {
         this.link = link;
         long seed = Seed.or(38);
         process = Command.of(
@@ -50,10 +50,10 @@ final class Wan implements AutoCloseable {
                         link.mbit,
                         "-seed",
                         seed)
-                .start(folder.resolve(network + ".log"));
+                .start(directory.resolve(network + ".log"));
         await().untilAsserted(() -> assertThat(process.output()).contains("ready"));
-        push = new Pair(Dialect.PUSH, url(1, pushPort), url(2, pushPort), folder);
-        etcd = new Pair(Dialect.ETCD, url(1, etcdPort), url(2, etcdPort), folder);
+        push = new Pair(Dialect.PUSH, url(1, pushPort), url(2, pushPort), directory);
+        etcd = new Pair(Dialect.ETCD, url(1, etcdPort), url(2, etcdPort), directory);
         System.out.println(link + ": push " + push + ", etcd " + etcd + ", " + Seed.howToRepeat(seed));
     }
 

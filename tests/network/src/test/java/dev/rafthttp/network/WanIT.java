@@ -43,7 +43,7 @@ class WanIT {
     private static final long SLACK_MILLIS = 2_000;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<Wan> wans = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -79,15 +79,15 @@ class WanIT {
     }
 
     @Test
-    void shouldConnectAndKeepStreamsWhenLinksAreLongLossyOrFull() throws Exception {
-        Path program = folder.resolve("wan");
+    void shouldKeepStreamsOpenWhenLinksAreSlowLossyOrSaturated() throws Exception {
+        Path program = directory.resolve("wan");
         Toolchains.go("tests/network/wan", "build", "-o", program, ".").check();
         for (int rtt : List.of(80, 300, 600, 1_100)) {
             for (int loss : List.of(0, 1, 5)) {
-                wans.add(new Wan(program, new Link(rtt, loss, 100), folder));
+                wans.add(new Wan(program, new Link(rtt, loss, 100), directory));
             }
         }
-        wans.add(new Wan(program, SATURATED, folder));
+        wans.add(new Wan(program, SATURATED, directory));
 
         // Connect one link first. Otherwise all members block on class loading and their first dials time out.
         wans.get(0).connect();
@@ -98,7 +98,8 @@ class WanIT {
         // A busy machine makes every peer slow. The control pair detects this first, with half the default threshold.
         URI leader = FreeUrls.next();
         URI follower = FreeUrls.next();
-        try (Pair control = new Pair(leader, follower, folder, builder -> builder.slowDelay(Duration.ofMillis(20)))) {
+        try (Pair control =
+                new Pair(leader, follower, directory, builder -> builder.slowDelay(Duration.ofMillis(20)))) {
             control.connect(leader, follower);
             control.awaitAttached();
             results = wans.stream().map(wan -> CompletableFuture.supplyAsync(() -> run(wan), threads)).toList().stream()
@@ -108,7 +109,7 @@ class WanIT {
         }
 
         print(results);
-        System.out.println("slow on loopback: " + slowOnLoopback);
+        System.out.println("slow-peer reports on loopback: " + slowOnLoopback);
         assertThat(results).allSatisfy(result -> {
             assertThat(result.push.heartbeats).isPositive();
             assertThat(result.etcd.heartbeats).isPositive();
@@ -119,7 +120,7 @@ class WanIT {
                 .allSatisfy(steady -> {
                     int rtt = steady.link.rttMillis();
                     assertThat(steady.push.slow + steady.etcd.slow)
-                            .as("slow only if loopback is")
+                            .as("slow-peer reports without any on the loopback control pair")
                             .matches(slow -> slow == 0 || slowOnLoopback > 0);
                     assertThat(List.of(steady.idle.measured, steady.loaded.measured))
                             .allMatch(measured -> measured >= 0.9 * rtt);
@@ -143,7 +144,7 @@ class WanIT {
         List<CompletableFuture<Long>> reports =
                 wan.pairs().stream().map(Pair::nextReport).toList();
         long stopped = wan.stop();
-        await("the reports across " + wan)
+        await("unreachable reports on " + wan)
                 .atMost(Duration.ofMinutes(1))
                 .until(() -> reports.stream().allMatch(Future::isDone));
         return new Result(
@@ -165,7 +166,7 @@ class WanIT {
     }
 
     private static void print(List<Result> results) {
-        System.out.println("Pairs of numbers are push, etcd; round trips are measured, ping. Times are in ms.");
+        System.out.println("Times in ms. Idle and loaded: measured RTT, ping RTT. Other pairs: push, etcd dialect.");
         System.out.println(
                 "| RTT | loss | Mbit/s | idle | loaded | cuts | unreachable | slow | heartbeat p99 | stop reported after |");
         for (Result each : results) {

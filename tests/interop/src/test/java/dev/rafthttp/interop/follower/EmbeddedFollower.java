@@ -25,7 +25,7 @@ public final class EmbeddedFollower extends FollowerMember {
      * On a busy machine, etcd can listen for over a second before it responds. A dial that times out in that window
      * appears in etcd's log as a broken stream or a rejected connection, which would fail the tests.
      */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(30);
 
     private final JettyRaftTransport transport;
     private final Server server = new Server();
@@ -42,7 +42,7 @@ public final class EmbeddedFollower extends FollowerMember {
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id(), founders.cluster())
                 .advertisedUrls(List.of(url))
                 .serverVersion(version)
-                .unreachableTimeout(PATIENCE)
+                .unreachableTimeout(UNREACHABLE_TIMEOUT)
                 .peerDialect(Dialect.ETCD);
         tls.ifPresent(builder::tls);
         transport = builder.build(this);
@@ -93,8 +93,8 @@ public final class EmbeddedFollower extends FollowerMember {
     }
 
     @Override
-    void takeSnapshotData(Message snapshot) {
-        throw new IllegalStateException("tests leave it no need of a snapshot");
+    void consumeSnapshotData(Message snapshot) {
+        throw new IllegalStateException("unexpected snapshot: not supported by the embedded follower");
     }
 
     @Override

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     private final MemberId id;
     private final SimulatedPeer follower;
-    private final Set<MessageType> taken = ConcurrentHashMap.newKeySet();
+    private final Set<MessageType> receivedTypes = ConcurrentHashMap.newKeySet();
     private final PutStore store = new PutStore();
     private final Queue<RemovedMemberException> removals = new ConcurrentLinkedQueue<>();
     private final Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
@@ -37,7 +37,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     abstract void send(Message message);
 
     /** Consumes a snapshot's data. Called before the follower processes the snapshot message. */
-    abstract void takeSnapshotData(Message snapshot);
+    abstract void consumeSnapshotData(Message snapshot);
 
     public MemberId id() {
         return id;
@@ -49,18 +49,18 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
     }
 
     /** Requests a read index from the leader. The result is available from {@link #readIndex}. */
-    public void askForReadIndex() {
+    public void requestReadIndex() {
         send(follower.toLeader(MessageType.MsgReadIndex, PutStore.put("read", "1")));
     }
 
-    /** Returns the latest response to {@link #askForReadIndex}, or 0 if there is none. */
+    /** Returns the latest response to {@link #requestReadIndex}, or 0 if there is none. */
     public long readIndex() {
         return follower.readIndex();
     }
 
     /** Returns the types of all messages received. */
-    public Set<MessageType> taken() {
-        return Set.copyOf(taken);
+    public Set<MessageType> receivedTypes() {
+        return Set.copyOf(receivedTypes);
     }
 
     /** Returns the keys and values of the puts applied since the last snapshot. */
@@ -98,10 +98,10 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
         Message message = envelope.message();
         try {
             if (message.getType() == MessageType.MsgSnap) {
-                takeSnapshotData(message);
+                consumeSnapshotData(message);
                 store.clear();
             }
-            taken.add(message.getType());
+            receivedTypes.add(message.getType());
             follower.step(message).ifPresent(this::send);
         } catch (RuntimeException e) {
             failures.add(e);
@@ -122,7 +122,7 @@ public abstract class FollowerMember implements RaftCallback, AutoCloseable {
 
     @Override
     public void reportSnapshot(Envelope snapshot, SnapshotStatus status) {
-        throw new IllegalStateException("a follower sends no snapshot");
+        throw new IllegalStateException("unexpected snapshot report: followers do not send snapshots");
     }
 
     @Override

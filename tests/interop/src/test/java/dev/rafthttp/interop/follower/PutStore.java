@@ -49,7 +49,7 @@ final class PutStore {
                 UnknownFieldSet fields = UnknownFieldSet.parseFrom(put);
                 puts.put(text(fields, KEY), text(fields, VALUE));
             }
-        } catch (InvalidProtocolBufferException ofVersion2) {
+        } catch (InvalidProtocolBufferException v2Request) {
             // etcd 3.4 publishes member attributes and the cluster version as v2 API requests, which it also recognizes
             // by this parse failure. They contain no puts.
         }

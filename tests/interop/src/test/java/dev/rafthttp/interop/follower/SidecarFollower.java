@@ -16,7 +16,7 @@ import java.time.Duration;
 
 /** A follower that communicates through a sidecar process. */
 public final class SidecarFollower extends FollowerMember {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private final SidecarClient client;
     private final Path snapshotData;
@@ -38,7 +38,7 @@ public final class SidecarFollower extends FollowerMember {
     @Override
     public void start() {
         client.start();
-        await("a connection to " + client).atMost(PATIENCE).until(client::isConnected);
+        await("connection to " + client).atMost(TIMEOUT).until(client::isConnected);
     }
 
     @Override
@@ -47,13 +47,13 @@ public final class SidecarFollower extends FollowerMember {
     }
 
     @Override
-    void takeSnapshotData(Message snapshot) {
-        SnapshotMetadata of = snapshot.getSnapshot().getMetadata();
-        try (InputStream arrived = client.readSnapshot(0, of.getTerm(), of.getIndex())) {
-            Files.copy(arrived, snapshotData, StandardCopyOption.REPLACE_EXISTING);
-            client.deleteSnapshot(0, of.getTerm(), of.getIndex());
+    void consumeSnapshotData(Message snapshot) {
+        SnapshotMetadata metadata = snapshot.getSnapshot().getMetadata();
+        try (InputStream data = client.readSnapshot(0, metadata.getTerm(), metadata.getIndex())) {
+            Files.copy(data, snapshotData, StandardCopyOption.REPLACE_EXISTING);
+            client.deleteSnapshot(0, metadata.getTerm(), metadata.getIndex());
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw new UncheckedIOException("cannot save snapshot data to " + snapshotData, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while reading a snapshot", e);

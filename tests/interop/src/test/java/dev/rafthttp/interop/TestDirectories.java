@@ -6,15 +6,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Directory helpers for tests. */
-final class Folders {
-    private Folders() {}
+final class TestDirectories {
+    private TestDirectories() {}
 
     /** Creates the directory and any missing parents, and returns it. */
-    static Path made(Path folder) {
+    static Path create(Path directory) {
         try {
-            return Files.createDirectories(folder);
+            return Files.createDirectories(directory);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot make the directory " + folder, e);
+            throw new UncheckedIOException("cannot create directory " + directory, e);
         }
     }
 }

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Impersonates a member and responds to msgapp stream requests with malformed data. Uses one thread per connection. */
-final class EvilMember implements AutoCloseable {
+final class MaliciousMember implements AutoCloseable {
     private final SocketServer server;
     private final String version;
     private final String cluster;
@@ -26,7 +26,7 @@ final class EvilMember implements AutoCloseable {
      * @param cluster the cluster ID
      * @param stream the response body for msgapp streams
      */
-    EvilMember(URI url, String version, String cluster, byte[] stream) {
+    MaliciousMember(URI url, String version, String cluster, byte[] stream) {
         this.version = version;
         this.cluster = cluster;
         this.stream = stream.clone();

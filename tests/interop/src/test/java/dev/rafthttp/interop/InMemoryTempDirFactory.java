@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDirFactory;
  * of etcd's fsync calls, and is safe because no scenario simulates a power failure. Directories of failed tests may be
  * kept for inspection and must then be deleted manually.
  */
-final class MemoryFolder implements TempDirFactory {
+final class InMemoryTempDirFactory implements TempDirFactory {
     private static final Path MEMORY = Path.of("/dev/shm");
 
     /** Each member preallocates two 64 MB WAL segments, and a test class runs up to seven members. */
@@ -20,8 +20,8 @@ final class MemoryFolder implements TempDirFactory {
 
     @Override
     public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context) throws IOException {
-        boolean isEnough = Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() >= NEEDED_BYTES;
-        return isEnough
+        boolean fitsInMemory = Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() >= NEEDED_BYTES;
+        return fitsInMemory
                 ? Files.createTempDirectory(MEMORY, "rafthttp-interop-")
                 : Files.createTempDirectory("rafthttp-interop-");
     }

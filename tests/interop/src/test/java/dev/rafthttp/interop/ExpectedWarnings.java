@@ -9,9 +9,9 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** The suspicious etcd log lines that a scenario is expected to cause. */
-final class Explanations {
+final class ExpectedWarnings {
     /** Messages observed in clusters without a relay when a member was killed, restored or removed. */
-    private static final Pattern OF_A_BROKEN_MEMBER =
+    private static final Pattern DISRUPTION_MESSAGES =
             Pattern.compile("^(lost|closed|stopped|established) TCP streaming connection"
                     + "|^peer became inactive|^prober detected unhealthy status"
                     + "|^failed to reach the peer URL|^failed to get version"
@@ -29,41 +29,41 @@ final class Explanations {
                     + "|^Failed to detect schema version|^failed to update storage version");
 
     /** IDs of the members that the scenario disrupted, keyed by name. */
-    private final Map<String, String> broken = new LinkedHashMap<>();
+    private final Map<String, String> disrupted = new LinkedHashMap<>();
 
     private final List<Predicate<LogScan.Line>> alsoExpected = new ArrayList<>();
 
     /** Records that the scenario disrupts a member or its connections. */
-    void breaks(String member, String id) {
-        broken.put(member, id);
+    void markDisrupted(String member, String id) {
+        disrupted.put(member, id);
     }
 
-    Set<String> broken() {
-        return broken.keySet();
+    Set<String> disrupted() {
+        return disrupted.keySet();
     }
 
     /** Allows matching lines from any member. */
-    void expects(String linePattern) {
+    void allow(String linePattern) {
         Pattern expected = Pattern.compile(linePattern);
         alsoExpected.add(line -> expected.matcher(line.text()).find());
     }
 
     /** Allows matching lines from the given member only. */
-    void expectsOf(String member, String linePattern) {
+    void allowFrom(String member, String linePattern) {
         Pattern expected = Pattern.compile(linePattern);
         alsoExpected.add(line ->
                 line.member().equals(member) && expected.matcher(line.text()).find());
     }
 
     /** Returns whether the line is expected in this scenario. */
-    boolean hold(LogScan.Line line) {
-        return isAboutABrokenMember(line)
-                        && OF_A_BROKEN_MEMBER.matcher(line.message()).find()
-                || alsoExpected.stream().anyMatch(also -> also.test(line));
+    boolean matches(LogScan.Line line) {
+        return mentionsDisruptedMember(line)
+                        && DISRUPTION_MESSAGES.matcher(line.message()).find()
+                || alsoExpected.stream().anyMatch(predicate -> predicate.test(line));
     }
 
-    private boolean isAboutABrokenMember(LogScan.Line line) {
-        return broken.containsKey(line.member())
-                || broken.values().stream().anyMatch(id -> line.text().contains(id));
+    private boolean mentionsDisruptedMember(LogScan.Line line) {
+        return disrupted.containsKey(line.member())
+                || disrupted.values().stream().anyMatch(id -> line.text().contains(id));
     }
 }
