@@ -1,4 +1,4 @@
-"""What schemathesis cannot know of the node side from its document: how frames look, and that some responses never end."""
+"""Schemathesis hooks for behavior that OpenAPI cannot describe: message framing and streaming responses."""
 
 import base64
 import io
@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 STREAMS = {"/v1/messages", "/v1/messages/snapshots", "/v1/events", "/v1/tap"}
 
-# How long a response without an end is read.
+# How long to read a streaming response.
 SHOWN_SECONDS = 0.1
 
 
@@ -26,7 +26,7 @@ def varint(value):
 
 
 def frame(term, index):
-    """A MsgSnap from a to b in a frame: what a body of messages may be, and also one of a snapshot, with empty snapshot data."""
+    """Returns a framed MsgSnap from a to b, which is a valid body for both message and snapshot requests."""
     metadata = b"\x10" + varint(index) + b"\x18" + varint(term)
     snapshot = b"\x12" + varint(len(metadata)) + metadata
     message = b"\x08\x07\x10\x0b\x18\x0a\x20" + varint(term) + b"\x4a" + varint(len(snapshot)) + snapshot
@@ -34,7 +34,7 @@ def frame(term, index):
 
 
 def unknown_field(number, value):
-    """A varint field, in base64."""
+    """Returns a base64-encoded varint field."""
     return base64.b64encode(varint(number << 3) + varint(value)).decode()
 
 
@@ -43,7 +43,7 @@ positive = st.integers(min_value=1, max_value=2**64 - 1)
 schemathesis.openapi.media_type("application/octet-stream", st.builds(frame, positive, positive))
 schemathesis.openapi.format("uint64", unsigned.map(str))
 schemathesis.openapi.format("positive-uint64", positive.map(str))
-# Numbers that no version of raftpb has used.
+# Field numbers from 100 up are unused in all raftpb versions.
 schemathesis.openapi.format("protobuf-fields", st.builds(unknown_field, st.integers(100, 2**29 - 1), unsigned))
 schemathesis.openapi.format("peer-url", st.integers(1, 65535).map(lambda port: f"http://localhost:{port}"))
 schemathesis.openapi.format("utc-time", st.datetimes().map(lambda time: time.isoformat() + "Z"))
@@ -51,7 +51,7 @@ schemathesis.openapi.format("event-id", st.builds("{:016x}-{}-{}".format, unsign
 
 
 def on_loopback(value):
-    """The same, but URLs in it are of this machine: a sidecar dials whatever peer it is given."""
+    """Rewrites all URLs in the value to loopback, because the sidecar dials every configured peer."""
     if isinstance(value, dict):
         return {key: on_loopback(each) for key, each in value.items()}
     if isinstance(value, list):
@@ -60,7 +60,7 @@ def on_loopback(value):
 
 
 def cut(response, **_):
-    """Keeps what comes within SHOWN_SECONDS as the whole response."""
+    """Truncates a streaming response to the bytes received within SHOWN_SECONDS."""
     if response.status_code == 200:
         timer = threading.Timer(SHOWN_SECONDS, response.raw.shutdown)
         timer.start()
@@ -69,7 +69,7 @@ def cut(response, **_):
             while part := response.raw.read1(1 << 16):
                 came += part
         except urllib3.exceptions.HTTPError:
-            # It was cut within a chunk.
+            # The stream was truncated in the middle of a chunk.
             pass
         timer.join()
         response.raw = urllib3.HTTPResponse(io.BytesIO(came), response.raw.headers, preload_content=False)
@@ -86,7 +86,7 @@ def before_call(context, case, kwargs):
 
 
 def is_lenient(value, name=None):
-    """Whether a value has null for a field that is not there, or a number where the document has a string of digits."""
+    """Returns whether the value contains a null, or a number where the schema specifies a decimal string."""
     if isinstance(value, dict):
         return any(is_lenient(each, key) for key, each in value.items())
     if isinstance(value, list):
@@ -97,5 +97,5 @@ def is_lenient(value, name=None):
 
 @schemathesis.hook
 def filter_case(context, case):
-    """Protobuf's JSON mapping reads more than it writes, and the document says what it writes."""
+    """Skips bodies that the schema forbids but protobuf's lenient JSON parser accepts."""
     return case.path != "/v1/messages" or not is_lenient(case.body)

@@ -1,4 +1,4 @@
-// Writes the types of the document, binary bodies as Blob: openapi-typescript's own way for what it leaves to its users.
+// Generates TypeScript types from the OpenAPI document, mapping binary bodies to Blob.
 //
 // usage: node types.js DOCUMENT OUTPUT
 

@@ -1,4 +1,4 @@
-// A node of LargeSnapshotIT. Arguments: the sidecar's URL, the member (1 sends to 2), and the snapshot's size in MiB.
+// Test node for LargeSnapshotIT. Arguments: sidecar URL, member ID (1 sends to 2), and snapshot size in MiB.
 package main
 
 import (
@@ -45,7 +45,7 @@ func main() {
 	message := func(kind raftpb.MessageType) *raftpb.Message {
 		return &raftpb.Message{Type: kind.Enum(), From: &member, To: new(3 - member), Term: new(uint64(1))}
 	}
-	// Member 2 sends heartbeats. The first one that arrives shows that both nodes are attached.
+	// Member 2 sends heartbeats so that member 1 can detect when both nodes are attached.
 	for member == 2 {
 		select {
 		case m := <-n.steps:

@@ -1,4 +1,4 @@
-"""A node of LargeSnapshotIT. Arguments: the sidecar's URL, the member (1 sends to 2), and the snapshot's size in MiB."""
+"""Test node for LargeSnapshotIT. Arguments: sidecar URL, member ID (1 sends to 2), and snapshot size in MiB."""
 
 import hashlib
 import logging
@@ -24,7 +24,7 @@ if member == 1:
 client = Sidecar(sys.argv[1], member, 1, wake=lambda: None)
 client.start()
 while True:
-    # Member 2 sends heartbeats. The first one that arrives shows that both nodes are attached.
+    # Member 2 sends heartbeats so that member 1 can detect when both nodes are attached.
     if member == 2:
         client.send(Message("MsgHeartbeat", 1, 2, term=1))
     for item in client.receive():

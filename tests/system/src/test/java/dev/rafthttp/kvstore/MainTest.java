@@ -139,7 +139,7 @@ class MainTest {
     @Test
     void shouldExitWithThreeWhenItsMemberIsRemoved(@TempDir Path directory) {
         String address = FreeUrls.next().toString();
-        // Whose sidecar it is: member a of the cluster of one that node() names.
+        // The sidecar must have the member ID that node() derives for its single-member cluster.
         MemberId member = ClusterIdentity.memberId(List.of(URI.create("http://127.0.0.1:2380")), "etcd-cluster");
         try (LogLines log = LogLines.of(MicroRaftCallback.class);
                 ScriptedSidecar sidecar =

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The dependencies between modules and packages. */
+/** Enforces the dependency rules between modules and packages. */
 class DependenciesTest {
     @ParameterizedTest
     @EnumSource
@@ -27,7 +27,7 @@ class DependenciesTest {
                 .check(CLASSES);
     }
 
-    /** Applications may share utilities with the library, but drive the transport through its API. See ADR 1. */
+    /** Applications may share utilities with the library, but must use the transport's public API. See ADR 1. */
     @Test
     void shouldUseTransportInternalsOnlyInLibraryAndRelay() {
         noClasses()

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What an etcd leader sent under Kubernetes, through two sidecars. Each message is posted when the one before it has arrived. */
+/** Replays traffic recorded from a Kubernetes etcd leader through two sidecars, one message at a time. */
 @Tag("network")
 class KubernetesCorpusIT extends SidecarFixture {
     @Test
@@ -50,7 +50,7 @@ class KubernetesCorpusIT extends SidecarFixture {
         assertThat(compressed).isBetween(1L, plain / 10);
     }
 
-    /** The TCP payload of all connections between the sidecars, in both directions, from their start. */
+    /** Replays the corpus and returns the total TCP payload between the sidecars, in both directions. */
     private long bytesOf(List<Message> corpus, PeerEncoding encoding) throws Exception {
         TunnelProxy between = new TunnelProxy();
         start(options(LEADER, peerA, FOLLOWER, peerB, nodeA, encoding, between));

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A network namespace with nothing but a loopback interface, in which all ports are free. Needs root. */
+/** An isolated network namespace that contains only a loopback interface. Requires root. */
 public final class Loopback implements AutoCloseable {
     private final ChildProcess holder = Command.of(
                     "unshare", "--net", "sh", "-c", "ip link set lo up && echo up && read -r _")
@@ -22,13 +22,13 @@ public final class Loopback implements AutoCloseable {
                 .isEqualTo("up");
     }
 
-    /** A command that runs in the namespace. */
+    /** Wraps {@code command} so that it runs in the namespace. */
     public List<String> command(List<String> command) {
         return Stream.concat(Stream.of("nsenter", "--net", "--target", String.valueOf(holder.pid())), command.stream())
                 .toList();
     }
 
-    /** The IP bytes of all packets so far, as the kernel counts them. */
+    /** Returns the total size of all IP packets in the namespace, as counted by the kernel. */
     public long ipBytes() throws IOException {
         String interfaces = Files.readString(Path.of("/proc", String.valueOf(holder.pid()), "net", "dev"));
         return Long.parseLong(interfaces.split("lo:\\s*", 2)[1].split("\\s", 2)[0]);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A module that ships, and the modules that it may use, directly or through those. */
+/** A released module and its allowed dependencies. */
 enum ShippedModule {
     CORE("rafthttp-core"),
     CLIENT("rafthttp-client", CORE),
@@ -28,7 +28,7 @@ enum ShippedModule {
     CLI("apps/cli", SIDECAR, RELAY),
     KVSTORE("examples/kvstore", MICRORAFT, SIDECAR_CLIENT);
 
-    /** The main classes of all of them. */
+    /** The main classes of all modules. */
     static final JavaClasses CLASSES = new ClassFileImporter()
             .importPaths(Stream.of(values()).map(module -> module.classes).toList());
 
@@ -40,14 +40,14 @@ enum ShippedModule {
         this.uses = List.of(uses);
     }
 
-    /** This module, and all that it may use. */
+    /** Returns this module and its allowed transitive dependencies. */
     Set<ShippedModule> reach() {
         Set<ShippedModule> all = EnumSet.of(this);
         uses.forEach(used -> all.addAll(used.reach()));
         return all;
     }
 
-    /** Selects the classes of some modules. */
+    /** Returns a predicate that matches the classes in {@code modules}. */
     static DescribedPredicate<JavaClass> in(Set<ShippedModule> modules) {
         return DescribedPredicate.describe(
                 "are in " + modules,

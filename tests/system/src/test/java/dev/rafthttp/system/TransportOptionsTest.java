@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** Which settings the sidecar's options give to its transport. The public API does not show them. */
+/** Tests how sidecar options map to the internal transport configuration. */
 class TransportOptionsTest {
     private static final String LAB = "--name=a --initial-cluster-token=lab"
             + " --initial-cluster=a=http://127.0.0.1:11380,b=http://127.0.0.1:11381,c=http://127.0.0.1:11382 ";
@@ -64,7 +64,7 @@ class TransportOptionsTest {
         files = new TestCa("ca").mutual(directory, "a", "127.0.0.1");
     }
 
-    /** Replaces the words that stand for common options. */
+    /** Expands the placeholders for common options, such as {@code $LAB}. */
     private String expand(String text) {
         return text.replace("$LAB_TLS", LAB_TLS)
                 .replace("$LAB", LAB)

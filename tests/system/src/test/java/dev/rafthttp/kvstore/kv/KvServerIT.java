@@ -41,7 +41,7 @@ class KvServerIT {
         leadingNode();
     }
 
-    /** On a busy machine a leader may lose its office, and there is none for a moment. */
+    /** Waits for a leader, because a loaded machine can trigger an election at any time. */
     private KvNode leadingNode() {
         return await().until(cluster::leader, Optional::isPresent).orElseThrow();
     }
@@ -137,7 +137,8 @@ class KvServerIT {
         URI url = leader();
         CountDownLatch isBusy = new CountDownLatch(1);
         CountDownLatch mayGoOn = new CountDownLatch(1);
-        // A put that has ended before this thread asks what follows has it follow here, and holds nothing.
+        // Block the Raft thread in a put callback. If the put has already completed, the callback runs on the test
+        // thread instead, so retry.
         Thread test = Thread.currentThread();
         while (isBusy.getCount() > 0) {
             CompletableFuture<Void> held = leader.put("key", ByteString.copyFromUtf8("value"))

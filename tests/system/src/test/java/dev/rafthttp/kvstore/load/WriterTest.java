@@ -104,7 +104,7 @@ class WriterTest {
         assertThat(stats.acknowledgedCount()).isZero();
     }
 
-    /** Lets the writer write at least so many times, and end. */
+    /** Runs the writer until at least {@code writes} writes are acknowledged, then stops it. */
     private void run(int writes) {
         writer.start();
         await().until(() -> stats.acknowledgedCount() >= writes);
@@ -112,16 +112,16 @@ class WriterTest {
         writer.done().join();
     }
 
-    /** A map with its own thread, which fails or forgets writes when a test says so. */
+    /** An in-memory store with its own thread that can be scripted to fail or lose writes. */
     private static final class ScriptedStore implements KvStore {
         private final ExecutorService thread = Executors.newSingleThreadExecutor();
-        /** What the next puts fail with, without being carried out. */
+        /** Exceptions thrown by the next puts before the write is applied. */
         private final Queue<RuntimeException> failures = new ArrayDeque<>();
-        /** What the next puts fail with after they have been carried out. */
+        /** Exceptions thrown by the next puts after the write is applied. */
         private final Queue<RuntimeException> committingFailures = new ArrayDeque<>();
 
         private final Map<String, ByteString> entries = new TreeMap<>();
-        /** Which put is acknowledged but not carried out: 1 is the first; 0 is none. */
+        /** The 1-based number of the put that is acknowledged but not applied, or 0 for none. */
         private int losing;
 
         private int puts;

@@ -47,14 +47,11 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * Three nodes, each on a disk of its own and behind a real sidecar in a process of its own; that of b is at a Unix
- * socket, and that of c speaks TLS and asks for a token.
+ * Tests three nodes, each with its own data directory and sidecar process. Sidecar b listens on a Unix socket; sidecar
+ * c requires TLS and a token.
  */
 class NodeProcessIT {
-    /**
-     * After this time a cluster counts as stuck. On a machine with a load of 50 the sidecars needed a minute to
-     * connect.
-     */
+    /** Generous because sidecars have needed a minute to connect at a load average of 50. */
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
     private static final List<String> NAMES = List.of("a", "b", "c");
@@ -72,7 +69,7 @@ class NodeProcessIT {
             .connectTimeout(Duration.ofSeconds(10))
             .build();
 
-    /** With the logs of the sidecars, which are kept if the test fails. */
+    /** Contains the sidecar logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -157,12 +154,12 @@ class NodeProcessIT {
             put(leader, "large-" + i, value);
         }
 
-        // From the log.
+        // Catch up from the log.
         startNode(follower);
         await().atMost(LIMIT).until(this::isLevel);
         assertThat(node(follower).snapshotInstalls()).isZero();
 
-        // From a snapshot.
+        // Catch up from a snapshot.
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         WriteLoad load = new WriteLoad(WRITERS, this::leadingStore, new WriteStats(), timer, seed);
         load.start();
@@ -185,7 +182,7 @@ class NodeProcessIT {
         await().atMost(LIMIT).until(() -> back.node().snapshotInstalls() > 0);
     }
 
-    /** Returns the name of the stopped follower once the others have compacted the entries that it lacks. */
+    /** Stops a follower, waits until the leader has compacted the entries it is missing, and returns its name. */
     private String stopFollowerUntilItNeedsSnapshot() {
         String leader = awaitLeader();
         String follower =
@@ -193,7 +190,7 @@ class NodeProcessIT {
         NodeProcess away = nodes.remove(follower);
         long appliedIndex = away.node().appliedIndex();
         away.close();
-        // MicroRaft keeps a tenth of the entries between two snapshots, for followers that are a little behind.
+        // MicroRaft retains a tenth of the snapshot interval in its log for lagging followers.
         long forgotten = appliedIndex + KvNode.SNAPSHOT_EVERY / 5;
         await().atMost(LIMIT)
                 .until(() -> leader().map(nodes::get)
@@ -221,7 +218,7 @@ class NodeProcessIT {
     private void bringBackTheLeader(WriteStats stats) {
         String leader = awaitLeader();
         NodeProcess killed = nodes.remove(leader);
-        // First, so that it cannot hand over.
+        // Close the Raft node first to prevent a leadership transfer.
         killed.node().close();
         killed.close();
         awaitMoreWrites(stats);
@@ -230,7 +227,7 @@ class NodeProcessIT {
         awaitMoreWrites(stats);
     }
 
-    /** Repeated until it succeeds, because on a busy machine a transfer may time out. */
+    /** Stops the leader gracefully. Retries because the leadership transfer can time out on a loaded machine. */
     private void stopTheLeader(WriteStats stats) {
         await("a leader that steps down before it ends").atMost(LIMIT).until(() -> {
             String leader = awaitLeader();
@@ -250,7 +247,7 @@ class NodeProcessIT {
                         assertThat(stats.acknowledgedCount()).as(this::state).isGreaterThan(wanted));
     }
 
-    /** What the nodes say of themselves, to tell why nothing is written. */
+    /** Returns the Raft state of each node, for failure messages. */
     private String state() {
         StringBuilder state = new StringBuilder();
         nodes.forEach((name, process) -> {
@@ -262,7 +259,7 @@ class NodeProcessIT {
         return state.append(System.lineSeparator()).toString();
     }
 
-    /** Over HTTP every member has the same. */
+    /** Asserts that every member serves the contents of {@code replica} over HTTP. */
     private void assertToldAlike(Replica replica) throws Exception {
         for (String name : NAMES) {
             JsonObject status = json(get(name, "/status"));
@@ -295,7 +292,7 @@ class NodeProcessIT {
         return leader().map(nodes::get).map(NodeProcess::node);
     }
 
-    /** There may be none for a moment, on a busy machine also without a cause. */
+    /** Waits for a leader, because a loaded machine can trigger an election at any time. */
     private String awaitLeader() {
         return await().atMost(LIMIT).until(this::leader, Optional::isPresent).orElseThrow();
     }
@@ -378,7 +375,7 @@ class NodeProcessIT {
         return urls.get(number).toString();
     }
 
-    /** Writes as a client does: at any member, until the write is acknowledged. */
+    /** Sends a PUT to the given member, retrying until it is acknowledged. */
     private void put(String name, String key, String value) {
         HttpRequest request = HttpRequest.newBuilder(kvUrl(name).resolve("/kv/" + key))
                 .PUT(BodyPublishers.ofString(value))

@@ -20,12 +20,12 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** The node keeps the rules for a node behind a sidecar. */
+/** Runs {@code verify-node} against the kvstore node. */
 @Tag("nodes")
 class NodeRulesIT {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
-    /** With what verify-node has printed, which is kept if the test fails. */
+    /** Contains the verify-node output. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -42,7 +42,7 @@ class NodeRulesIT {
                 "--timeout=20s");
         try (ChildProcess verification =
                 Jvm.rafthttp(List.of("-Xmx128m"), verifyNode).start(directory.resolve("report"))) {
-            // Closed when it has failed, as its command does.
+            // Close the node after it fails, as the node command does.
             try (NodeProcess node = new NodeProcess(options(cluster, urls), new StopSignal())) {
                 node.start();
 

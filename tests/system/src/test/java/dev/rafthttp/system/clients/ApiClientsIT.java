@@ -22,10 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Holds docs/sidecar-api.yaml to what other people's programs make of it: schemathesis, which asks the server for all
- * that the document allows and forbids, and two clients that generators write.
- */
+/** Validates docs/sidecar-api.yaml against a running sidecar, using schemathesis and two generated clients. */
 @Tag("api-clients")
 class ApiClientsIT extends SidecarFixture {
     private static final Path DOCUMENT = Checkout.resolve("docs/sidecar-api.yaml");
@@ -59,7 +56,7 @@ class ApiClientsIT extends SidecarFixture {
         return CLIENTS.resolve(file).toString();
     }
 
-    /** What client.py and client.ts send, in either order of the lanes that carry it. */
+    /** Asserts that the messages sent by client.py or client.ts were delivered. */
     private static void assertMessagesOfAClientCame(DataInputStream reader) throws Exception {
         Message heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
@@ -98,13 +95,13 @@ class ApiClientsIT extends SidecarFixture {
                         "--no-color"));
     }
 
-    /** Reads and forgets, as a node does that is always there. */
+    /** Discards incoming messages in the background, simulating an attached node. */
     private void drain(DataInputStream reader) {
         Thread thread = new Thread(() -> {
             try {
                 reader.transferTo(OutputStream.nullOutputStream());
             } catch (IOException closedAtTheEnd) {
-                // The fixture closes the reader.
+                // Expected when the fixture closes the reader.
             }
         });
         thread.setDaemon(true);
@@ -151,8 +148,8 @@ class ApiClientsIT extends SidecarFixture {
                         tool("node_modules/typescript/bin/tsc"),
                         "--strict",
                         "--noUncheckedIndexedAccess",
-                        // Not Node.js's own types, which take most of the time. The document's are no *.d.ts for that
-                        // reason.
+                        // Checking the Node.js types is slow. The generated types are not in a *.d.ts file, so they are
+                        // still checked.
                         "--skipLibCheck",
                         "--module",
                         "nodenext",

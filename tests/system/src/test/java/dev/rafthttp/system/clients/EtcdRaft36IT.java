@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EtcdRaft36IT {
     private static final String MODULE = "clients/go/etcdraft36";
 
-    /** Each test gets new sidecars, because the last one's would still hold its messages. */
+    /** Starts new sidecars for each test so that messages from the previous test cannot leak in. */
     @ParameterizedTest
     @ValueSource(strings = {"TestRaftReplicatesWithoutGroups", "TestRaftRecoversDroppedMessagesAfterGroupStall"})
     void shouldPass(String test, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {

@@ -28,23 +28,23 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs the programs of examples/ as they are, each beside a sidecar of its own. */
+/** Runs the unmodified programs in examples/, each with its own sidecar. */
 @Tag("nodes")
 class ExamplesIT extends SidecarFixture {
     private static final Path EXAMPLES = Checkout.resolve("examples");
     private static final String CLASS_PATH = System.getProperty("java.class.path");
     private static final String BEATS = "3";
-    /** Compilers start here. */
+    /** Includes the compile time. */
     private static final Duration PROGRAM_LIMIT = Duration.ofSeconds(180);
 
     private static final String RESPONSE = "got MsgHeartbeatResp from b";
     private static final int REMOVED = 3;
 
-    /** What compilers made. */
+    /** Contains the compiled examples. */
     @TempDir
     private static Path programs;
 
-    /** The programs, and how to start them. */
+    /** An example program and its command line. */
     private enum Example {
         JAVA {
             @Override
@@ -61,7 +61,7 @@ class ExamplesIT extends SidecarFixture {
                 return EXAMPLES.resolve("java/Node.java").toString();
             }
 
-            /** Compiles it once for all tests. DocumentedCommandsIT starts it from its source. */
+            /** Compiles the example once for all tests. DocumentedCommandsIT covers running it from source. */
             private Path compiled() {
                 Path classes = programs.resolve("node-in-java");
                 if (!Files.exists(classes)) {
@@ -87,7 +87,7 @@ class ExamplesIT extends SidecarFixture {
                 return EXAMPLES.resolve("go/node.go").toString();
             }
 
-            /** Once for all tests. */
+            /** Builds the example once for all tests. */
             private Path built() throws Exception {
                 Path program = programs.resolve("node-in-go").toAbsolutePath();
                 if (!Files.exists(program)) {
@@ -98,7 +98,7 @@ class ExamplesIT extends SidecarFixture {
             }
         };
 
-        /** @param beats after how many responses it ends, if so */
+        /** Returns the command line. If {@code beats} is present, the program exits after that many responses. */
         abstract List<String> command(URI node, Optional<String> beats) throws Exception;
 
         abstract String source();
@@ -127,7 +127,7 @@ class ExamplesIT extends SidecarFixture {
         }
     }
 
-    /** The sidecar of a, in a process of its own that can be killed, at the same addresses every time. */
+    /** Starts the sidecar for member a as a child process, always on the same addresses. */
     private ChildProcess sidecar() throws IOException {
         ChildProcess sidecar = Jvm.rafthttp(
                         List.of("-Xmx128m"),
@@ -178,7 +178,7 @@ class ExamplesIT extends SidecarFixture {
         ChildProcess killed = sidecar();
         ChildProcess beating = start("beating", example.command(nodeA, Optional.empty()));
         awaitResponses("beating", 1);
-        // Which run it was must be known before another one can be told from it.
+        // The example can only detect a restart after it has seen the first run ID.
         await().atMost(PROGRAM_LIMIT)
                 .until(() -> read(output("beating")).lines().anyMatch(line -> line.startsWith("run ")));
 

@@ -4,7 +4,7 @@ import dev.rafthttp.testkit.Toolchains;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The client for Go passes its own tests, and compiles with both versions of etcd's Raft. So do the stores that use it. */
+/** Runs the tests of the Go client, its adapters for both etcd Raft versions, and the Go example stores. */
 class GoClientIT {
     @ParameterizedTest
     @ValueSource(strings = {"clients/go", "clients/go/etcdraft", "clients/go/etcdraft36", "examples/go-raft"})

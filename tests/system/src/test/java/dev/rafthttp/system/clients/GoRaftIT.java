@@ -4,7 +4,7 @@ import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
-/** The store of examples/go-raft, on go.etcd.io/raft. */
+/** Tests examples/go-raft, which uses go.etcd.io/raft. */
 @Tag("nodes")
 class GoRaftIT extends RaftStoreChecks {
     private static final String MODULE = "examples/go-raft";

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Java client with sidecars that are processes of their own. */
+/** Tests the Java client against real sidecar processes. */
 @Tag("nodes")
 class JavaClientIT {
     private static final MemberId A = new MemberId(0xa);
@@ -66,7 +66,7 @@ class JavaClientIT {
             a.send(snapshot);
 
             await().atMost(RaftMember.PATIENCE).until(() -> !raftA.snapshots().isEmpty());
-            // A second report would precede that of the next snapshot.
+            // Send a second snapshot as a barrier: a duplicate report for the first would arrive before its report.
             a.send(builder.setTo(UNKNOWN.value()).clearSnapshot().build());
             await().atMost(RaftMember.PATIENCE).until(() -> raftA.snapshots().size() > 1);
             assertThat(raftA.snapshots())
@@ -74,7 +74,7 @@ class JavaClientIT {
                             new SnapshotReport(B, SnapshotStatus.FINISH),
                             new SnapshotReport(UNKNOWN, SnapshotStatus.FAILURE));
             await().atMost(RaftMember.PATIENCE).until(() -> !raftB.processed().isEmpty());
-            // AssertJ would print the data.
+            // Compare manually, because AssertJ would print 256 MiB on failure.
             boolean isUnchanged = raftB.processed().equals(List.of(snapshot));
             assertThat(isUnchanged).as("the snapshot is unchanged").isTrue();
             assertThat(sidecarA.output() + sidecarB.output()).doesNotContain("OutOfMemory");

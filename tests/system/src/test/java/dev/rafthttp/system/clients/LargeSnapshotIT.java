@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A snapshot that is larger than the sidecars' heaps of 128 MiB passes through a client's ordinary send. */
+/** Sends snapshots larger than the 128 MiB sidecar heap with the regular send method of each client. */
 @Tag("nodes")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class LargeSnapshotIT {
     private static final Path NODES = Checkout.resolve("tests/system/src/test/large-snapshot");
 
-    /** For a machine that is busy with other tests. */
+    /** Generous to allow for a loaded machine. */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(10);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -71,7 +71,7 @@ class LargeSnapshotIT {
                     .until(() -> !lines(receiver, "received ").isEmpty());
             assertThat(lines(receiver, "received ")).isEqualTo(lines(sender, "sent "));
 
-            // The end of the session would report the snapshot again if it were still pending.
+            // Restart the sidecar. If the snapshot were still pending, the client would report it a second time.
             one.killSidecar();
             one.startSidecar("--peer=2=" + two.peers());
             await().atMost(RaftMember.PATIENCE)

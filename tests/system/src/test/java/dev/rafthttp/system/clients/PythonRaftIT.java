@@ -4,7 +4,7 @@ import dev.rafthttp.testkit.Checkout;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
-/** The store of examples/python-raft, which uses the HTTP API without a client library. */
+/** Tests examples/python-raft, which uses the HTTP API without a client library. */
 @Tag("nodes")
 class PythonRaftIT extends RaftStoreChecks {
     @Override

@@ -26,9 +26,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.function.Executable;
 
-/** A member of the key-value store in examples/: a node, and its sidecar, each in a process of its own. */
+/** A member of an example key-value store, consisting of a node process and a sidecar process. */
 final class RaftMember implements AutoCloseable {
-    /** A machine that is busy with other tests may need a minute for what takes a second. */
+    /** Generous because a loaded machine can slow a one-second operation to a minute. */
     static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private static final String HEAP = "-Xmx128m";
@@ -43,12 +43,12 @@ final class RaftMember implements AutoCloseable {
     private @Nullable ChildProcess sidecar;
     private @Nullable ChildProcess node;
 
-    /** @param folder has its log, and what its processes say */
+    /** Creates a member that stores its data and logs in a subdirectory of {@code folder}. */
     RaftMember(String id, Path folder) throws IOException {
         this(id, folder, FreeUrls.next());
     }
 
-    /** @param toNode where the node reaches its sidecar */
+    /** Creates a member whose node connects to the sidecar at {@code toNode}. */
     RaftMember(String id, Path folder, URI toNode) throws IOException {
         this.toNode = toNode;
         this.id = id;
@@ -59,38 +59,37 @@ final class RaftMember implements AutoCloseable {
         return id;
     }
 
-    /** Where its sidecar listens for the others. */
+    /** Returns the URL on which the sidecar listens for peers. */
     URI peers() {
         return peers;
     }
 
-    /** Sets the peer URL for the next start of its sidecar. */
+    /** Sets the peer URL to use the next time the sidecar starts. */
     void moveTo(URI url) {
         peers = url;
     }
 
-    /** @param more further options */
     void startSidecar(String... more) {
         startSidecar(rafthttp(sidecarArguments(peers, more)));
     }
 
-    /** Starts the sidecar with the C2 compiler, whose intrinsics make the checksums of large snapshots fast. */
+    /** Starts the sidecar with the C2 compiler, whose intrinsics speed up the checksums of large snapshots. */
     void startOptimizedSidecar(String... more) {
         startSidecar(Jvm.rafthttp(List.of(HEAP, "-XX:TieredStopAtLevel=4"), sidecarArguments(peers, more)));
     }
 
-    /** @param announced where the others reach it: {@link #peers}, or a proxy before that */
+    /** Starts the sidecar with the given advertised peer URL, such as that of a proxy. */
     void startSidecar(URI announced) {
         startSidecar(rafthttp(sidecarArguments(announced)));
     }
 
-    /** Starts the sidecar in a network namespace, so the node needs a Unix socket to reach it. */
+    /** Starts the sidecar in a network namespace. The node must connect over a Unix socket. */
     void startSidecar(Loopback network, String... more) {
         startSidecar(Command.of(
                 network.command(rafthttp(sidecarArguments(peers, more)).words())));
     }
 
-    /** Starts the sidecar of another build, with the same directories. */
+    /** Starts the sidecar from a different build, using the same directories. */
     void startSidecar(Path launcher, String... more) {
         List<String> command = new ArrayList<>(List.of(launcher.toString()));
         command.addAll(sidecarArguments(peers, more));
@@ -119,7 +118,7 @@ final class RaftMember implements AutoCloseable {
         return arguments;
     }
 
-    /** A request to the sidecar's API at its Unix socket. */
+    /** Returns a curl command that calls the sidecar API over its Unix socket. */
     Command curl(String path, String... options) {
         List<String> command =
                 new ArrayList<>(List.of("curl", "-sSf", "--unix-socket", toNode.getPath(), "http://localhost" + path));
@@ -127,7 +126,7 @@ final class RaftMember implements AutoCloseable {
         return Command.of(command);
     }
 
-    /** Gets JSON from the sidecar's API at its Unix socket, as soon as the sidecar has started. */
+    /** Fetches JSON from the sidecar API over its Unix socket, retrying until the sidecar has started. */
     JsonObject askSidecar(String path) {
         Command.Result response = await("GET " + path + " at the sidecar whose log is in " + folder)
                 .atMost(PATIENCE)
@@ -136,7 +135,7 @@ final class RaftMember implements AutoCloseable {
         return JsonParser.parseString(response.stdout()).getAsJsonObject();
     }
 
-    /** Starts {@code verify-node} in the place of the sidecar. */
+    /** Starts {@code verify-node} instead of the sidecar. */
     void startVerification(List<RaftMember> members) throws IOException {
         List<String> options = new ArrayList<>(List.of(
                 "verify-node",
@@ -149,7 +148,7 @@ final class RaftMember implements AutoCloseable {
         sidecar = rafthttp(options).start(folder.resolve("verify-node.log"));
     }
 
-    /** What {@code verify-node} has printed when it has ended. */
+    /** Waits for {@code verify-node} to exit and returns its output. */
     String awaitVerification() throws IOException, InterruptedException {
         Objects.requireNonNull(sidecar).awaitExit(PATIENCE.multipliedBy(2));
         return sidecar.output();
@@ -161,7 +160,7 @@ final class RaftMember implements AutoCloseable {
         }
     }
 
-    /** @param members all members, as the program takes them */
+    /** Starts the node. {@code members} is a comma-separated list of {@code ID=URL} pairs. */
     void startNode(Path program, String members, String... more) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 program.toString(),
@@ -182,7 +181,7 @@ final class RaftMember implements AutoCloseable {
         return both.stream().map(each -> each.awaitExit(PATIENCE)).toList();
     }
 
-    /** Stops the node while the action runs, as a busy machine does. */
+    /** Suspends the node process while {@code action} runs, simulating a loaded machine. */
     void whileNodeIsSuspended(Executable action) throws Throwable {
         Objects.requireNonNull(node).suspend();
         try {
@@ -205,7 +204,7 @@ final class RaftMember implements AutoCloseable {
         }
     }
 
-    /** The exit status of the node, which ends by itself. */
+    /** Waits for the node to exit and returns its exit status. */
     int awaitEnd() throws InterruptedException {
         return Objects.requireNonNull(node).awaitExit(PATIENCE);
     }
@@ -218,7 +217,7 @@ final class RaftMember implements AutoCloseable {
         return HTTP.send(request, BodyHandlers.ofString());
     }
 
-    /** Asks until the response is 200: there may be no leader now. What is asked must be the same when it is done twice. */
+    /** Retries an idempotent request until it returns 200, since there may be no leader. Returns the body. */
     String get(String method, String path, String body) {
         return await(method + " " + path + " at the member whose logs are in " + folder)
                 .atMost(PATIENCE)
@@ -235,7 +234,7 @@ final class RaftMember implements AutoCloseable {
         return status().get("applied").getAsLong();
     }
 
-    /** The ID of the leader that this member follows; 0 for none. */
+    /** Returns the ID of the current leader as seen by this member, or "0" if there is none. */
     String leader() {
         return status().get("leader").getAsString();
     }

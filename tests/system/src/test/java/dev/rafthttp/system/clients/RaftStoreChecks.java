@@ -25,26 +25,26 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store in examples/. Its members reach each other through their sidecars alone. */
+/** Shared tests for the example stores, whose members communicate only through their sidecars. */
 @TestInstance(Lifecycle.PER_CLASS)
 abstract class RaftStoreChecks {
-    /** The store makes a snapshot after 1,000 entries. */
+    /** The stores take a snapshot every 1,000 entries. */
     private static final int MORE_THAN_A_LEADER_KEEPS = 1_200;
 
     private static final int REMOVED = 3;
 
     private Path program;
 
-    /** With the logs of the members, which are kept if the test fails. */
+    /** Contains the member logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
     private final List<RaftMember> members = new ArrayList<>();
 
-    /** Builds the program. */
+    /** Builds the store in {@code programs} and returns the executable. */
     abstract Path build(Path programs) throws Exception;
 
-    /** Part of the last line of {@code verify-node}. */
+    /** Returns a substring expected in the {@code verify-node} summary line. */
     String verificationSummary() {
         return ", 0 failed,";
     }
@@ -76,7 +76,7 @@ abstract class RaftStoreChecks {
             assertThat(member.get("GET", "/kv/proposed", "")).isEqualTo("by a follower");
         }
 
-        // Asked again until it succeeds: the leader gives up if the follower is busy for an election's time.
+        // Retry, because the leader aborts the transfer if the follower stalls for an election timeout.
         await("leadership of " + follower).atMost(RaftMember.PATIENCE).until(() -> {
             follower.get("PUT", "/leader/" + follower.id(), "");
             return follower.leader().equals(follower.id());
@@ -124,7 +124,7 @@ abstract class RaftStoreChecks {
         Writers writers = new Writers(members);
         try (writers) {
             for (RaftMember member : members) {
-                // The worst case: each is the leader when its turn comes.
+                // Test the worst case: each member is the leader when it is restarted.
                 await("leadership of " + member).atMost(RaftMember.PATIENCE).until(() -> {
                     member.get("PUT", "/leader/" + member.id(), "");
                     return member.leader().equals(member.id());

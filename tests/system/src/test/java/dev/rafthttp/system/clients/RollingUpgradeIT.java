@@ -37,8 +37,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Moves the three members of examples/go-raft/sharded, nodes and sidecars, from a baseline build to this one, one at a
- * time and under writes. The property {@code upgrade.baseline} names a checkout whose distribution has been built.
+ * Performs a rolling upgrade of a three-member examples/go-raft/sharded cluster (nodes and sidecars) from a baseline
+ * build to this build, under write load. The {@code upgrade.baseline} property must point to a checkout with a built
+ * distribution.
  */
 @Tag("upgrade")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
@@ -46,21 +47,21 @@ class RollingUpgradeIT {
     private static final int GROUPS = 8;
     private static final int WRITES_PER_PHASE = 30;
 
-    /** On a busy machine, a restart can take longer than the default timeout of an upload. */
+    /** Raises the snapshot timeout, because a restart on a loaded machine can exceed the default. */
     private static final String[] SIDECAR_OPTIONS = {"--peer-compression=zstd", "--peer-snapshot-timeout=5m"};
 
-    /** The store ignores the messages of a group that it does not have, so their snapshot data stays in the sidecar. */
+    /** The store ignores messages for unknown groups, so the sidecar retains the snapshot data of this group. */
     private static final long SPARE_GROUP = GROUPS + 1;
 
     private static final int STORED_INDEX = 1;
     private static final int IN_FLIGHT_INDEX = 2;
 
-    /** At this rate the snapshot takes more than four minutes, so it is in flight until the test lifts the limit. */
+    /** At this rate the transfer takes over four minutes, so it stays in flight until the limit is removed. */
     private static final int SNAPSHOT_RATE = 32 << 10;
 
     private static final int SNAPSHOT_BYTES = 8 << 20;
 
-    /** With the logs of the members, which are kept if the test fails. */
+    /** Contains the member logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -90,7 +91,7 @@ class RollingUpgradeIT {
         awaitCompressedCluster();
 
         try (WriteLoad load = WriteLoad.start(members.stream().map(this::client).toList(), Duration.ofMillis(100))) {
-            // The snapshots go from an old member, twice, and then from a new one.
+            // The snapshot sender runs the old build in the first two rounds and the new build in the third.
             for (int i = 0; i < members.size(); i++) {
                 upgrade(members.get(i), members.get((i + 1) % members.size()), newNode, load);
             }
@@ -128,7 +129,7 @@ class RollingUpgradeIT {
         load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
         member.startSidecar(SIDECAR_OPTIONS);
 
-        // Its options name no peer and its node is not running yet, so these come from the state directory.
+        // The options list no peers and the node is not running, so the peers must come from the state directory.
         assertThat(member.askSidecar("/v1/peers")).isEqualTo(peers);
         assertThat(snapshotAt(member, STORED_INDEX)).hasBinaryContent(snapshotData);
         startNode(member, newNode);
@@ -177,7 +178,7 @@ class RollingUpgradeIT {
         return new Gson().fromJson(member.get("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
     }
 
-    /** Waits until all members know a leader of each group, and all streams between them are compressed. */
+    /** Waits until every group has a leader and all streams are attached and compressed. */
     private void awaitCompressedCluster() {
         for (RaftMember member : members) {
             eventually("leaders and compressed streams at " + member).untilAsserted(() -> {
@@ -238,7 +239,7 @@ class RollingUpgradeIT {
         return file;
     }
 
-    /** What the receiver has stored of the snapshot in flight, as far as the sender knows. */
+    /** Returns the number of bytes of the in-flight snapshot that the receiver has acknowledged. */
     private static long storedBytes(RaftMember sender) {
         return transfers(sender)
                 .mapToLong(transfer -> transfer.get("bytes").getAsLong())

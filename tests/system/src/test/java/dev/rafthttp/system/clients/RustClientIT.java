@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client for Rust passes its own tests, one of which sends a 256 MiB snapshot between sidecars with 128 MiB heaps. */
+/** Runs the Rust client's tests, including a 256 MiB snapshot transfer between sidecars with 128 MiB heaps. */
 @Tag("rust")
 class RustClientIT {
     private static final String CRATE = "clients/rust";
@@ -37,7 +37,7 @@ class RustClientIT {
     private final URI node = URI.create("https://" + FreeUrls.next().getAuthority());
     private final List<String> peers = List.of("--peer=1=" + FreeUrls.next(), "--peer=2=" + FreeUrls.next());
 
-    /** With the logs of the sidecars, which are kept if the test fails. */
+    /** Contains the sidecar logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -98,7 +98,7 @@ class RustClientIT {
                 .start(own.resolve("sidecar.log")));
     }
 
-    /** All lanes from member 1 to member 2. */
+    /** Returns the status of each lane from member 1 to member 2. */
     private Stream<JsonObject> lanes(HttpClient client) throws IOException, InterruptedException {
         HttpRequest status = HttpRequest.newBuilder(node.resolve("/v1/status"))
                 .header("Authorization", "Bearer secret")

@@ -4,7 +4,7 @@ import dev.rafthttp.testkit.Toolchains;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 
-/** The store of examples/rust-raft, on raft-rs. */
+/** Tests examples/rust-raft, which uses raft-rs. */
 @Tag("rust")
 class RustRaftIT extends RaftStoreChecks {
     private static final String CRATE = "examples/rust-raft";

@@ -32,25 +32,25 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The store of examples/go-raft/sharded, with 1,000 groups on three members and heartbeats at 10 Hz. The sidecars are alone in a network
- * namespace, so that all its packets are between them. Each test prints its figures.
+ * Tests examples/go-raft/sharded with 1,000 groups, three members and 10 Hz heartbeats. The sidecars run in their own
+ * network namespace so that their traffic can be measured. Each test prints its measurements.
  */
 @Tag("nodes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ShardedStoreIT {
     private static final int GROUPS = 1_000;
 
-    /** The store gives a handover 2 s, which is enough for this many groups even on a busy machine. */
+    /** Few enough groups to finish within the store's 2 s handover timeout, even on a loaded machine. */
     private static final int FEW_GROUPS = 30;
 
     private static final Duration IDLE = Soak.of(Duration.ofMinutes(5));
     private static final int CLIENTS = 48;
     private static final int WRITES_PER_PHASE = 200;
 
-    /** The writes of a phase have more than 1 MiB. */
+    /** Makes each phase write more than 1 MiB. */
     private static final String PADDING = "-".repeat(8_000);
 
-    /** With the logs of the members, which are kept if the test fails. */
+    /** Contains the member logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -80,7 +80,7 @@ class ShardedStoreIT {
     @Test
     void shouldKeepAllLeadersWithFewBytesWhenTheGroupsAreIdle() throws IOException {
         for (RaftMember member : members) {
-            // Longer than a busy machine stops a process, and far shorter than the test.
+            // The election timeout exceeds any pause on a loaded machine, but is much shorter than the test.
             start(member, "30s");
         }
         awaitLeaders();
@@ -134,7 +134,7 @@ class ShardedStoreIT {
             System.out.printf(
                     "killed the leader of %d of %d groups: all had a leader again after %.1f s (election timeout 10 to 20 s)%n",
                     led, GROUPS, (System.nanoTime() - killed) / 1e9);
-            // The logs are compacted when they have doubled and grown by 1 MiB, so that the victim needs snapshots.
+            // A log is compacted once it has doubled and grown by 1 MiB. Write enough that the victim needs snapshots.
             load.awaitMore(written + WRITES_PER_PHASE, RaftMember.PATIENCE);
 
             start(victim, "10s");
@@ -159,7 +159,7 @@ class ShardedStoreIT {
             JsonObject safety = member.askSidecar("/v1/safety");
             System.out.printf("safety at member %s: %s%n", member.id(), safety);
             assertThat(safety.get("messages").getAsLong()).isGreaterThan(GROUPS);
-            // The log also has the time before the restart.
+            // Check the log because it also covers the period before the restart.
             assertThat(Files.readString(folder.resolve(member.id()).resolve("sidecar.log")))
                     .doesNotContain(" violated: ");
         }
@@ -168,7 +168,7 @@ class ShardedStoreIT {
     @Test
     void shouldHandOverAllGroupsWhenAMemberIsSignalledTogetherWithItsSidecar() throws IOException {
         for (RaftMember member : members) {
-            // Longer than this test waits, so that only a handover can give a group a new leader.
+            // The election timeout outlasts the test, so only a handover can produce a new leader.
             start(member, "5m", FEW_GROUPS);
         }
         awaitLeaders();
@@ -215,7 +215,7 @@ class ShardedStoreIT {
         return new Gson().fromJson(member.get("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
     }
 
-    /** A poll looks at all groups, and so takes time from them. */
+    /** Polls infrequently, because each status request scans all groups. */
     private static ConditionFactory eventually(String what) {
         return await(what).atMost(RaftMember.PATIENCE).pollInterval(Duration.ofMillis(500));
     }

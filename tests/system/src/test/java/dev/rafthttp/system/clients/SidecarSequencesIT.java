@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs seeded membership sequences on the store of examples/go-raft, whose sidecars have the default options. */
+/** Runs seeded membership change sequences against examples/go-raft with default sidecar options. */
 @Tag("nodes")
 class SidecarSequencesIT {
     @TempDir
@@ -73,7 +73,9 @@ class SidecarSequencesIT {
         private final Map<Integer, RaftMember> members = new TreeMap<>();
         private final Map<Integer, URI> addresses = new HashMap<>();
 
-        /** The first {@code --members} of each member. A restart must not reveal the changes that it has missed. */
+        /**
+         * The original {@code --members} value of each member. Reused on restart so that missed changes stay hidden.
+         */
         private final Map<Integer, String> initialMembers = new HashMap<>();
 
         private final Set<Integer> running = new TreeSet<>();
@@ -149,7 +151,7 @@ class SidecarSequencesIT {
             members.get(member).startSidecar();
         }
 
-        /** Reads go through the log, so a member responds only when it has caught up. */
+        /** Reads go through the log, so a member responds only after it has caught up. */
         @Override
         public void awaitConvergence() {
             String key = "key-" + written.size();

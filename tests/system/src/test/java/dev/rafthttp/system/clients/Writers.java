@@ -10,7 +10,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** One client per member that writes new keys, and the longest time in which the cluster acknowledged none. */
+/** Runs one writer per member and records the longest gap between acknowledged writes. */
 final class Writers implements AutoCloseable {
     private static final long INTERVAL_MILLIS = 5;
 
@@ -39,7 +39,7 @@ final class Writers implements AutoCloseable {
                 failed.incrementAndGet();
             }
         } catch (IOException memberIsDown) {
-            // Not acknowledged, so it may be lost.
+            // The write was not acknowledged, so the store is allowed to lose it.
             failed.incrementAndGet();
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
@@ -63,7 +63,7 @@ final class Writers implements AutoCloseable {
         return failed.get();
     }
 
-    /** Returns after 50 further writes. */
+    /** Waits for 50 more acknowledged writes. */
     void awaitProgress() {
         int before = acknowledged().size();
         await("writes").atMost(RaftMember.PATIENCE).until(() -> acknowledged().size() >= before + 50);

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A control group that limits CPU and memory as a container runtime does, with cgroup v1 or v2. Needs root. */
+/** A cgroup (v1 or v2) that limits CPU and memory like a container runtime. Requires root. */
 final class Cgroup implements AutoCloseable {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
     private static final boolean IS_V2 = Files.exists(ROOT.resolve("cgroup.controllers"));
 
-    /** The default of Linux and of Kubernetes. */
+    /** The default CFS period in Linux and Kubernetes. */
     private static final long PERIOD_MICROS = 100_000;
 
     private final String name = "rafthttp-" + ProcessHandle.current().pid();
@@ -34,7 +34,7 @@ final class Cgroup implements AutoCloseable {
         Files.writeString(directory.resolve(file), Long.toString(value));
     }
 
-    /** The words that run a command in this group. */
+    /** Wraps {@code command} so that it runs in this cgroup. */
     Stream<Object> exec(Object... command) {
         String join = directories.stream()
                 .map(directory -> "echo $$ >" + directory.resolve("cgroup.procs") + " && ")
@@ -42,7 +42,7 @@ final class Cgroup implements AutoCloseable {
         return Stream.concat(Stream.of("sh", "-c", join + "exec \"$@\"", "sh"), Stream.of(command));
     }
 
-    /** The most memory that was ever charged to the group, including the page cache. */
+    /** Returns the peak memory usage of this cgroup, including the page cache. */
     long peakBytes() throws IOException {
         Path peak = memory.resolve(IS_V2 ? "memory.peak" : "memory.max_usage_in_bytes");
         return Long.parseLong(Files.readAllLines(peak).get(0));

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When {@code bin/rafthttp} of a checkout builds. Maven is a script here; {@code .ci/run} starts the demo with the real one. */
+/**
+ * Tests when a checkout's {@code bin/rafthttp} triggers a build. Maven is replaced by a stub script; {@code .ci/run}
+ * covers the real build.
+ */
 class CheckoutIT {
     private static final String LAUNCHER = "apps/dist/src/main/bin/rafthttp";
 

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The archive that the build has made. */
+/** Unpacks and runs the distribution archive produced by the build. */
 public final class Distribution {
     static final String VERSION = System.getProperty("rafthttp.version");
 
@@ -17,28 +17,28 @@ public final class Distribution {
 
     private Distribution() {}
 
-    /** Unpacks it into a new folder, and returns the folder that has {@code bin}. */
+    /** Unpacks the archive into a new subdirectory and returns the distribution's home directory. */
     public static Path unpack(Path folder) throws IOException {
         Path unpacked = Files.createDirectory(folder.resolve("unpacked"));
         Command.of("tar", "-xzf", ARCHIVE, "-C", unpacked).check();
         return unpacked.resolve("rafthttp-" + VERSION);
     }
 
-    /** A command with the launcher's own options for the JVM. It writes only beside the unpacked directory. */
+    /** Returns a launcher command with the default JVM options that runs in the parent of {@code home}. */
     public static Command rafthttp(Path home, List<String> arguments) {
         return command(home, Stream.concat(Stream.of(home.resolve("bin/rafthttp")), arguments.stream()));
     }
 
-    /** Creates the start-up cache, as the image's build does. */
+    /** Creates the startup cache in the same way as the image build. */
     static void createCache(Path home) {
         command(home, Stream.of(home.resolve("bin/create-cache")))
-                // Below the range of FreeUrls, and different for each test runner.
+                // Use ports below the FreeUrls range that are unique to this test fork.
                 .env("PORT_BASE", String.valueOf(19_000 + 4 * Integer.getInteger("test.fork", 0)))
                 .timeout(Duration.ofMinutes(10))
                 .check();
     }
 
-    /** Any program, in the directory and the environment of {@link #rafthttp}. */
+    /** Returns an arbitrary command with the same directory and environment as {@link #rafthttp}. */
     static Command command(Path home, Stream<?> words) {
         return Command.of(words.toList())
                 .in(home.getParent())

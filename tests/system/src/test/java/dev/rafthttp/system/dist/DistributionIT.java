@@ -22,8 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Unpacks the distribution into an empty folder and runs it where there is nothing but Java's launcher and a shell's few tools:
- * no compiler, no Maven, no JAVA_HOME.
+ * Runs the unpacked distribution in a minimal environment that contains only {@code java} and a few shell utilities.
  */
 class DistributionIT {
     private static final String VERSION = Distribution.VERSION;
@@ -167,7 +166,7 @@ class DistributionIT {
         }
     }
 
-    /** A JDK whose java only notes what it is started with. */
+    /** Creates a fake JDK whose {@code java} records its invocations. */
     private static Path jdk(String name, String... release) throws IOException {
         Path jdk = folder.resolve(name);
         Path java = Files.createDirectories(jdk.resolve("bin")).resolve("java");

@@ -36,10 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The memory of two sidecars and a relay between them, as the launcher starts them, under the load of a small cluster. */
+/** Measures the resident memory of two sidecars and a relay with default launcher options under light load. */
 @Tag("service")
 class ResidentMemoryIT {
-    /** 300 per second for ten minutes. A shorter soak sends them faster, and so finds the same leaks. */
+    /** 300 messages per second for ten minutes. A shorter soak sends the same number, so it finds the same leaks. */
     private static final int MESSAGES = 180_000;
 
     private static final Duration DURATION = Soak.of(Duration.ofMinutes(10));
@@ -47,7 +47,7 @@ class ResidentMemoryIT {
     private static final ByteString DATA = ByteString.copyFrom(new byte[1_500]);
     private static final int MAX_MIB = 100;
 
-    /** From the first half to the last samples. A leak of 200 bytes per message would be more. */
+    /** Allowed growth between early and late samples. A leak of 200 bytes per message would exceed it. */
     private static final int MAX_GROWTH_MIB = 10;
 
     private final List<URI> urls = Stream.generate(FreeUrls::next).limit(7).toList();
@@ -114,7 +114,7 @@ class ResidentMemoryIT {
             long peak = mib(name, "VmHWM");
             System.out.println(name + ": at most " + peak + " MiB, samples " + each);
             assertThat(peak).as("the peak of %s, in MiB", name).isLessThanOrEqualTo(MAX_MIB);
-            // The JIT compiler takes some MiB for seconds, so single samples say little.
+            // Compare ranges of samples, because JIT compilation causes short spikes of several MiB.
             assertThat(Collections.min(each.subList(7, SAMPLES)) - Collections.max(each.subList(2, 5)))
                     .as("the growth of %s: %s", name, each)
                     .isLessThanOrEqualTo(MAX_GROWTH_MIB);
@@ -150,7 +150,7 @@ class ResidentMemoryIT {
                 .build();
     }
 
-    /** A field of the process' status, which Linux gives in KiB. */
+    /** Reads a field from {@code /proc/PID/status} and converts it from KiB to MiB. */
     private long mib(String name, String field) throws IOException {
         return Files.readAllLines(Path.of("/proc/" + processes.get(name).pid() + "/status")).stream()
                         .filter(line -> line.startsWith(field + ":"))

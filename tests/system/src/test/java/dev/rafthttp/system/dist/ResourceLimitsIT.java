@@ -42,8 +42,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Runs a sidecar in a cgroup, with the resources, heap and probes of the Kubernetes manifest, while its queues fill and
- * drain. Prints the start time and the peak memory for docs/guides/operations.md.
+ * Fills and drains the queues of a sidecar that runs in a cgroup with the resources, heap and probes from the
+ * Kubernetes manifest. Prints the startup time and peak memory for docs/guides/operations.md.
  */
 @Tag("service")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -82,7 +82,7 @@ class ResourceLimitsIT {
         load.shutdownNow();
     }
 
-    /** The manifest has no CPU limit, but its request is all that a fully loaded machine grants. */
+    /** The manifest sets no CPU limit, but a fully loaded machine grants only the requested CPU. */
     static LongStream millicores() {
         return LongStream.of(quantity("resources.requests.cpu", "m"), 250).distinct();
     }
@@ -132,7 +132,7 @@ class ResourceLimitsIT {
         }
     }
 
-    /** Runs a probe in the cgroup, and fails when the kubelet would have given up on it. */
+    /** Runs a probe in the cgroup, failing once the probe's failure threshold is reached. */
     private void probe(Cgroup cgroup, String name) {
         JsonObject probe = container.getAsJsonObject(name);
         int attempts =
@@ -188,7 +188,7 @@ class ResourceLimitsIT {
                 .build();
     }
 
-    /** Fails unless the manifest has the quantity in this unit. */
+    /** Returns a quantity from the manifest, asserting that it uses {@code unit}. */
     private static long quantity(String path, String unit) {
         String quantity = at(container, path).getAsString();
         assertThat(quantity).endsWith(unit);

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The distribution as a service of a host: its unit for systemd. */
+/** Tests the distribution's systemd unit file and readiness notification. */
 @Tag("service")
 class ServiceIT {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    /** Simulates systemd: prints each notification with the status of the API at that moment. */
+    /** Simulates systemd by printing each notification along with the current HTTP status of the API. */
     private static final String SUPERVISOR = """
             import socket, sys, urllib.request
             notifications = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -60,11 +60,11 @@ class ServiceIT {
                 folder.resolve("rafthttp@relay.service"),
                 Files.readString(home.resolve("systemd/rafthttp@.service")).replace("/opt/rafthttp", home.toString()));
 
-        // It only prints a key that it does not know.
+        // Check the output too: an unknown key only produces a warning.
         assertThat(Command.of("systemd-analyze", "verify", "--recursive-errors=no", unit)
                         .run())
                 .isEqualTo(new Result(0, "", ""));
-        // An exposure of at most 2.0 of 10.
+        // Require an exposure score of at most 2.0 out of 10.
         Command.of("systemd-analyze", "security", "--offline=true", "--threshold=20", unit)
                 .check();
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The cache of {@code bin/create-cache} is used when it is valid, and never keeps a sidecar from starting. */
+/** Verifies that a valid {@code bin/create-cache} cache is used and that an invalid one never prevents startup. */
 @Tag("service")
 class StartupCacheIT {
     private static final String CACHE = Runtime.version().feature() < 25 ? "rafthttp.jsa" : "rafthttp.aot";
@@ -97,7 +97,7 @@ class StartupCacheIT {
         assertThat(start("")).contains(FROM_JAR, WARNING);
     }
 
-    /** The checksums are valid, so the JVM has to reject the file. */
+    /** The checksums are valid here, so the JVM itself must reject the file. */
     @Test
     void shouldIgnoreTheCacheWhenAnotherJvmHasCreatedIt() throws IOException {
         String content = Files.readString(cache, StandardCharsets.ISO_8859_1);
@@ -125,7 +125,7 @@ class StartupCacheIT {
         assertThat(start(options)).containsAnyOf(FROM_CACHE, FROM_JAR);
     }
 
-    /** Runs a sidecar until it is healthy. Returns its output, and the JVM's line about the source of its class. */
+    /** Runs a sidecar until it is healthy. Returns its output plus the JVM's class loading line for Sidecar. */
     private static String start(String options) throws IOException {
         URI peer = FreeUrls.next();
         URI api = FreeUrls.next();

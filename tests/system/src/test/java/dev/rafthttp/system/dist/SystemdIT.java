@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The distribution's unit, with all its restrictions, under a real systemd in a container. */
+/** Runs the distribution's unit, with all sandboxing enabled, under a real systemd in a container. */
 @Tag("service")
 class SystemdIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String SIDECAR = "rafthttp@sidecar";
     private static final String RELAY = "rafthttp@relay";
 
-    /** Its {@code log} has the output of systemd and the units, and is kept if the test fails. */
+    /** The {@code log} subdirectory contains the output of systemd and the units. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -36,7 +36,7 @@ class SystemdIT {
     @BeforeEach
     void boot() throws IOException {
         Path etc = Files.createDirectory(directory.resolve("etc"));
-        // zstd needs a native library, and the socket the runtime directory.
+        // zstd exercises native library loading, and the Unix socket exercises the runtime directory.
         Files.writeString(etc.resolve("sidecar.yaml"), """
                 name: a
                 initial-cluster: a=http://127.0.0.1:2380
@@ -107,7 +107,7 @@ class SystemdIT {
 
     private void assertStopsCleanly(String unit) {
         inside("systemctl", "stop", unit).check();
-        // After an exit status other than 0, it would be "failed".
+        // A nonzero exit status would leave the unit in the "failed" state.
         assertThat(property(unit, "ActiveState")).isEqualTo("inactive");
     }
 

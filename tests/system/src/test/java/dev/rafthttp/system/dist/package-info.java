@@ -1,4 +1,4 @@
-/** The distribution, from the outside. */
+/** Black-box tests for the distribution. */
 @NullMarked
 package dev.rafthttp.system.dist;
 

@@ -6,45 +6,45 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A fenced block of commands in a document, with what the document's source says of it.
+ * A fenced command block in a Markdown document, along with its directives.
  *
- * @param line of the opening fence, counted from 1
- * @param lines as they stand there, without the indentation of the fence
+ * @param line the 1-based line number of the opening fence
+ * @param lines the contents of the block, with the fence's indentation removed
  */
 record CommandBlock(int line, List<String> lines, List<Directive> directives) {
     private static final String PROMPT = "$ ";
 
-    /** Which all shells leave as it is. */
+    /** Matches single-quoted strings, which no shell expands. */
     private static final Pattern QUOTED = Pattern.compile("'[^']*'");
 
-    /** Shells differ in what they expand, and in the escapes that they print. */
+    /** Matches expansions and output commands, whose behavior differs between shells. */
     private static final Pattern SHELL_LOGIC =
             Pattern.compile("[$`*?\\[~;]|^\\w+=|\\becho\\b|\\bprintf\\b", Pattern.MULTILINE);
 
     /**
-     * What the block's commands are put to, in a comment of HTML above the fence: {@code <!-- KEY: VALUE -->}.
+     * An instruction for the test runner in an HTML comment above the fence: {@code <!-- KEY: VALUE -->}.
      *
-     * @param value empty if there is none
+     * @param value the value, or an empty string if the directive has none
      */
     record Directive(Key key, String value) {}
 
-    /** What a document may say of the block that follows. */
+    /** The supported directives. */
     enum Key {
-        /** The reason why the block is not run. */
+        /** Skips the block. The value is the reason. */
         NOT_RUN("not run"),
-        /** The commands run on in a terminal of their own; they are up when the command succeeds that is named, if one is. */
+        /** Runs the block in the background. The optional value is a command that succeeds once it is ready. */
         TERMINAL("terminal"),
-        /** Ends the commands that run on in terminals, as Ctrl-C does. */
+        /** Stops all background terminals, like Ctrl-C. */
         STOP_TERMINALS("stop all terminals"),
-        /** A shell's line that makes what the reader has already. */
+        /** Runs a setup command before the block. */
         BEFORE("before"),
-        /** What the output contains; of a terminal, at the end of the document. */
+        /** Asserts that the output contains the value. For a terminal, this is checked when it is stopped. */
         PRINTS("prints"),
-        /** The block cannot be repeated, so that it is run in one shell only. */
+        /** Runs the block in only one shell because it is not repeatable. */
         ONCE("once"),
-        /** The exit status of the only command in the block, if it is not 0. */
+        /** Sets the expected exit status for a single-command block. The default is 0. */
         EXIT_STATUS("exit status"),
-        /** A command that downloads dependencies. It runs first, outside of the network namespace. */
+        /** Runs a command that downloads dependencies before the block, outside the network namespace. */
         FETCH("fetch");
 
         private final String text;
@@ -61,9 +61,9 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
     }
 
     /**
-     * What a block shows of a terminal: a command after {@code $}, and all that it prints.
+     * A command and its expected output.
      *
-     * @param output empty if the block only has commands
+     * @param output the exact output, or empty if the block has no {@code $} prompts
      */
     record Step(String command, Optional<String> output) {}
 
@@ -87,13 +87,13 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
                 .toList();
     }
 
-    /** Whether shells may understand the commands differently. */
+    /** Returns whether the commands might behave differently in different shells. */
     boolean hasShellLogic() {
         String commands = QUOTED.matcher(String.join("\n", lines)).replaceAll("''");
         return SHELL_LOGIC.matcher(commands).find();
     }
 
-    /** What to run, in order. */
+    /** Splits the block into steps, in execution order. */
     List<Step> steps() {
         if (!lines.get(0).startsWith(PROMPT)) {
             return List.of(new Step(String.join("\n", lines), Optional.empty()));

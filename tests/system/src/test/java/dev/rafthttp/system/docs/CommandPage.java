@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the blocks of commands in a document of Markdown: all fenced blocks that name no language. */
+/** Extracts the command blocks (fenced blocks without a language) from a Markdown document. */
 final class CommandPage {
     private static final Pattern FENCE = Pattern.compile("( *)```(.*)");
     private static final Pattern DIRECTIVE = Pattern.compile(" *<!-- ([^:]+?)(?:: (.+?))? -->");
 
-    /** Interactive zsh takes it for arguments. */
+    /** Matches shell comments, which interactive zsh treats as arguments. */
     private static final Pattern COMMENT = Pattern.compile("(?:^|\\s)#(?:\\s|$)");
 
     private final String name;
@@ -27,9 +27,9 @@ final class CommandPage {
     }
 
     /**
-     * The blocks of a document, in order.
+     * Returns the command blocks in document order.
      *
-     * @throws IllegalArgumentException if the document's source says what the runner does not understand
+     * @throws IllegalArgumentException if a block or directive is malformed
      */
     static List<CommandBlock> blocks(String name, List<String> lines) {
         CommandPage page = new CommandPage(name, lines);
@@ -60,7 +60,7 @@ final class CommandPage {
                         where(at) + ": unknown directive '" + text + "', expected one of " + List.of(Key.values())));
     }
 
-    /** Returns where the closing fence is. */
+    /** Parses the block that starts at {@code open} and returns the index of its closing fence. */
     private int block(int open, String indentation, String language) {
         int close = open + 1;
         while (close < lines.size() && !lines.get(close).equals(indentation + "```")) {

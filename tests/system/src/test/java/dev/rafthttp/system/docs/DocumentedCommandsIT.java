@@ -26,18 +26,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs every fenced block of commands in README.md, CONTRIBUTING.md and all of docs as it is written there, or finds the reason in
- * the document's source why it is not run. {@link CommandBlock.Key} has what a document can say of a block.
+ * Runs every command block in README.md, CONTRIBUTING.md and docs/ verbatim, unless it is marked as not run. See {@link
+ * CommandBlock.Key} for the supported directives.
  */
 class DocumentedCommandsIT {
-    /** Of which documents, separated by commas, for their author; by default of all. */
+    /** Comma-separated path prefixes of the pages to run. By default, all pages are run. */
     private static final String[] ONLY = System.getProperty("page", "").split(",", -1);
 
     private static final Path CHECKOUT = Checkout.root();
-    /** What the documents name of a checkout. */
+    /** The checkout directories that documented commands refer to. */
     private static final List<String> SOURCES =
             List.of("clients", "examples", "rafthttp-core/src/main/proto", "rafthttp-core/src/test/resources/golden");
-    /** Short runs: they start sooner with the first of Java's compilers alone. */
+    /** Uses only the C1 compiler, which makes short-lived JVMs start faster. */
     private static final String JVM = String.join(" ", Jvm.QUICK);
 
     @TempDir
@@ -51,7 +51,7 @@ class DocumentedCommandsIT {
         archiveClasses();
     }
 
-    /** Shortens the many starts that follow by a third. It takes a fraction of the time of {@code bin/create-cache}. */
+    /** Creates a CDS archive, which cuts startup time by a third. Much faster than {@code bin/create-cache}. */
     private static void archiveClasses() throws Exception {
         URI node = FreeUrls.next();
         Command command = Command.of(
@@ -114,7 +114,7 @@ class DocumentedCommandsIT {
         }
     }
 
-    /** A folder of curl alone, whose exit status also tells of a response of 400 and above. */
+    /** Returns a directory with a curl wrapper that fails on HTTP status 400 and above. */
     private static Path curl(Path scratch) throws IOException {
         Path tools = Files.createDirectory(scratch.resolve("tools"));
         Path curl = Files.writeString(
@@ -124,11 +124,11 @@ class DocumentedCommandsIT {
         return tools;
     }
 
-    /** What a reader has in a checkout that was built: here the distribution is what was built. */
+    /** Creates a directory that mimics a built checkout, backed by the unpacked distribution. */
     private static Path workTree() throws IOException {
         Path tree = Files.createTempDirectory(folder, "page");
         Files.createDirectory(tree.resolve("bin"));
-        // As bin/rafthttp of a checkout, but without the build.
+        // Equivalent to a checkout's bin/rafthttp, minus the build step.
         Path launcher = Files.writeString(tree.resolve("bin/rafthttp"), """
                 #!/bin/sh
                 case $1 in demo | node) exec '%s' "$@" ;; esac

@@ -17,17 +17,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/**
- * Runs the blocks of one document in order, as a reader pastes them, in a folder and on a loopback interface of the
- * document's own.
- */
+/** Runs the command blocks of one document in order, in a dedicated directory and network namespace. */
 final class PageRun implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
-    /** What readers paste into. The last one differs most from the others. */
+    /** The shells to test. Blocks that run only once use the last, which differs most from the others. */
     private static final List<List<String>> SHELLS = List.of(List.of("bash"), List.of("dash"), List.of("zsh", "-f"));
 
-    /** A line that sets variables, which the terminal still has in the blocks that follow. */
+    /** Matches a line of variable assignments. These are carried over to later blocks. */
     private static final Pattern ASSIGNMENTS = Pattern.compile("(\\w+=\\S+ ?)+");
 
     private final String page;
@@ -40,8 +37,10 @@ final class PageRun implements AutoCloseable {
     private int started;
 
     /**
-     * @param folder where the commands are run
-     * @param scratch where the scripts and their output are kept
+     * Creates a run with its own network namespace.
+     *
+     * @param folder the working directory for commands
+     * @param scratch the directory for generated scripts and their output
      */
     PageRun(String page, Path folder, Path scratch, Map<String, String> environment) throws IOException {
         this.page = page;
@@ -51,7 +50,7 @@ final class PageRun implements AutoCloseable {
         loopback = new Loopback();
     }
 
-    /** Runs a block; fails if it does not do what the document says. */
+    /** Runs a block and asserts that its exit status and output match the document. */
     void run(CommandBlock block) throws IOException {
         if (block.has(Key.STOP_TERMINALS)) {
             stopTerminals();
@@ -141,7 +140,7 @@ final class PageRun implements AutoCloseable {
 
     private Terminal open(String commands, List<String> shell) throws IOException {
         started++;
-        // Of several commands, the first that fails ends the script.
+        // Abort the script at the first failing command.
         Path script = Files.writeString(
                 scratch.resolve(started + ".sh"), "set -e\n" + String.join("\n", variables) + "\n" + commands + "\n");
         List<String> command = new ArrayList<>(List.of("setsid"));
@@ -171,7 +170,7 @@ final class PageRun implements AutoCloseable {
         return page + ":" + block.line();
     }
 
-    /** Waits until the terminals have printed what the document says, then ends them. */
+    /** Waits for the expected output of each terminal, then stops them all. */
     void stopTerminals() throws IOException {
         for (Map.Entry<CommandBlock, Terminal> each : terminals.entrySet()) {
             for (String expected : each.getKey().values(Key.PRINTS)) {
@@ -184,7 +183,7 @@ final class PageRun implements AutoCloseable {
     }
 
     private void endTerminals() throws IOException {
-        // All at once, since some take seconds to end.
+        // Signal all terminals before waiting, since some take seconds to exit.
         for (Terminal each : terminals.values()) {
             each.interrupt();
         }

@@ -6,40 +6,39 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A shell script in a process group of its own, so that what it leaves in the background ends with it. */
+/** Runs a shell script in its own process group so that its background processes can be stopped with it. */
 final class Terminal implements AutoCloseable {
-    /** A sidecar drains for 5 s, and on a busy machine for many times that. */
+    /** A sidecar drains for 5 s, and much longer on a loaded machine. */
     private static final Duration END_LIMIT = Duration.ofMinutes(1);
 
     private final ChildProcess shell;
 
-    /** @param command runs through {@code setsid}, so that its process ID is that of the group */
+    /** Starts {@code command}, which must use {@code setsid} so that its PID is also the process group ID. */
     Terminal(Command command, Path output) throws IOException {
         shell = command.start(output);
         shell.process().getOutputStream().close();
     }
 
-    /** Whether it has ended with a status other than 0. Processes that it has left behind may still run. */
+    /** Returns whether the shell has exited with a nonzero status. Background processes may still be running. */
     boolean hasFailed() {
         return !shell.isAlive() && shell.process().exitValue() != 0;
     }
 
-    /** Returns the exit status. */
+    /** Waits for the shell to exit and returns its exit status. */
     int waitFor(Duration limit) {
         return shell.awaitExit(limit);
     }
 
-    /** All that was printed so far. */
     String output() {
         return shell.output();
     }
 
-    /** Asks every process of the group to end. */
+    /** Sends SIGTERM to the process group. */
     void interrupt() {
         signal("TERM");
     }
 
-    /** Ends every process of the group, and fails if the shell needs SIGKILL for that. */
+    /** Stops the process group. Fails if the shell does not exit on SIGTERM. */
     @Override
     public void close() {
         interrupt();
@@ -51,7 +50,7 @@ final class Terminal implements AutoCloseable {
     }
 
     private void signal(String name) {
-        // Fails if no process of the group is left, which is fine.
+        // Ignore the exit status: kill fails if the group is already empty.
         Command.of("kill", "-s", name, "--", "-" + shell.pid()).run();
     }
 }

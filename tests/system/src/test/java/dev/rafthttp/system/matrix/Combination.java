@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One row of the matrix: a value of each dimension. To add a dimension, add its enum to {@link #DIMENSIONS}, apply it
- * in {@link Member}, and check its effect in {@link Scenario}.
+ * One row of the test matrix, with one value per dimension. To add a dimension, add its enum to {@link #DIMENSIONS},
+ * apply it in {@link Member}, and check its effect in {@link Scenario}.
  */
 record Combination(List<Enum<?>> values) {
     enum Tls {
@@ -42,9 +42,9 @@ record Combination(List<Enum<?>> values) {
     enum Route {
         DIRECT,
         FORWARD_PROXY,
-        /** A reverse proxy, which terminates TLS. */
+        /** A reverse proxy that terminates TLS. */
         STREAMING_PROXY,
-        /** The same, but it forwards a request only when that has ended. */
+        /** A reverse proxy that terminates TLS and buffers each request before forwarding it. */
         BUFFERING_PROXY;
 
         boolean isReverseProxy() {
@@ -64,17 +64,17 @@ record Combination(List<Enum<?>> values) {
 
     enum Ends {
         EQUAL,
-        /** The receiver has the other choice of compression and checksums, lower limits, and other timeouts. */
+        /** The receiver uses the opposite compression and checksum settings, lower limits and different timeouts. */
         UNEQUAL
     }
 
     enum Tuning {
         DEFAULTS,
-        /** A snapshot rate, coalesced heartbeats, frequent renewals, and the application's threads. */
+        /** Uses a snapshot rate limit, heartbeat coalescing, frequent stream renewal and custom executors. */
         TUNED
     }
 
-    /** @param options the builder's methods that it varies */
+    /** A dimension of the matrix and the names of the builder methods that it covers. */
     record Dimension(Class<? extends Enum<?>> type, List<String> options) {
         Dimension(Class<? extends Enum<?>> type, String... options) {
             this(type, List.of(options));
@@ -125,22 +125,25 @@ record Combination(List<Enum<?>> values) {
                 .orElseThrow();
     }
 
-    /** False if the builder rejects it. */
+    /** Returns whether the builder accepts this combination. */
     boolean isBuildable() {
         return !lacksClientCertificates() && !lacksChecksums();
     }
 
-    /** A member behind a proxy that terminates TLS sees no client certificate. */
+    /** Returns whether mutual TLS is combined with a TLS-terminating proxy, which hides client certificates. */
     boolean lacksClientCertificates() {
         return has(Tls.MUTUAL_TLS) && get(Route.class).isReverseProxy();
     }
 
-    /** Whether a member requires checksums in etcd's dialect. With unequal ends, the opposite of off is on. */
+    /**
+     * Returns whether either member requires checksums in the etcd dialect, which does not support them. With {@link
+     * Ends#UNEQUAL}, the receiver uses ON when the sender uses OFF.
+     */
     boolean lacksChecksums() {
         return has(Dialect.ETCD) && (has(Checksums.ON) || (has(Checksums.OFF) && has(Ends.UNEQUAL)));
     }
 
-    /** Every combination of the dimensions' values. */
+    /** Returns the Cartesian product of all dimensions. */
     static Stream<Combination> all() {
         Stream<Combination> rows = Stream.of(new Combination(List.of()));
         for (Dimension dimension : DIMENSIONS) {
@@ -155,7 +158,7 @@ record Combination(List<Enum<?>> values) {
         return new Combination(more);
     }
 
-    /** Few of the accepted combinations, in which each two values that occur together at all do so at least once. */
+    /** Greedily selects a small subset of the accepted combinations that covers every feasible pair of values. */
     static List<Combination> allPairs(Predicate<Combination> accepted) {
         List<Combination> candidates = new ArrayList<>(all().filter(accepted).toList());
         Collections.shuffle(candidates, new Random(1));

@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Snapshot data that pauses in the middle until it is opened. It cannot rewind, so only a resumed transfer survives.
+ * A snapshot source that pauses halfway until {@link #open} is called. It cannot rewind, so an interrupted transfer
+ * succeeds only if it is resumed.
  */
 final class GatedSource implements SnapshotSource {
     private final byte[] data;

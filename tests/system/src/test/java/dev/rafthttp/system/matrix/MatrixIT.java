@@ -7,9 +7,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The {@link Scenario} over all pairs of feature settings. */
+/** Runs {@link Scenario} for all pairs of feature settings. */
 class MatrixIT {
-    /** etcd's dialect has few of the features. So each dialect gets all pairs of the other dimensions. */
+    /** Generates the pairs separately for each dialect, because the etcd dialect disables most features. */
     static Stream<Combination> rows() {
         return Stream.of(Dialect.values())
                 .flatMap(dialect -> Combination.allPairs(row -> row.has(dialect) && row.isBuildable()).stream());

@@ -29,9 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The quick part of the matrix; {@link MatrixIT} has all rows. */
+/** Runs a fast subset of the matrix. {@link MatrixIT} runs all rows. */
 class MatrixTest {
-    /** The builder's options that need no dimension, and why. */
+    /** Builder options that need no dimension, mapped to the reason. */
     private static final Map<String, String> NOT_INTERACTING = Map.of(
             "peer", "every row has one",
             "peerUrls", "only advertised",
@@ -106,7 +106,7 @@ class MatrixTest {
                 .hasMessage("cannot require checksums: etcd's dialect has none");
     }
 
-    /** With an SSLContext, the builder has no way to ask for this. */
+    /** Uses PEM files, because this combination cannot be expressed with an SSLContext. */
     @ParameterizedTest
     @EnumSource(names = {"STREAMING_PROXY", "BUFFERING_PROXY"})
     void shouldRejectMutualTlsBehindAProxyThatTerminatesIt(Route proxy, @TempDir Path directory) {

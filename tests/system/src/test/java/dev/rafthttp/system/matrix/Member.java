@@ -56,11 +56,9 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One of the two members of a {@link Combination}, built on the public API only, and a Raft that records what it gets.
- */
+/** A member configured for a {@link Combination} through the public API. Records all callbacks. */
 final class Member implements RaftCallback, AutoCloseable {
-    /** The message and post limit of the receiver, if the ends are unequal. */
+    /** The receiver's message and POST size limit with {@link Ends#UNEQUAL}. */
     static final int LOW_LIMIT = 512 << 10;
 
     private static final String HOST = "127.0.0.1";
@@ -75,7 +73,7 @@ final class Member implements RaftCallback, AutoCloseable {
     final Queue<Report> reports = new ConcurrentLinkedQueue<>();
     final Middlebox front;
 
-    /** What {@link #process} returns for a MsgApp. */
+    /** The stage that {@link #process} returns for a MsgApp. */
     volatile CompletionStage<Void> appendTaken = ACCEPTED;
 
     private final Combination row;
@@ -92,7 +90,7 @@ final class Member implements RaftCallback, AutoCloseable {
     private @Nullable JettyRaftTransport transport;
     private @Nullable Server server;
 
-    /** @param deviates whether it has the other settings of {@link Ends#UNEQUAL} */
+    /** Creates a member. If {@code deviates} is true, it uses the receiver settings of {@link Ends#UNEQUAL}. */
     Member(long id, Combination row, boolean deviates, TestCa ca, Path parent)
             throws IOException, GeneralSecurityException {
         this.id = new MemberId(id);
@@ -143,12 +141,12 @@ final class Member implements RaftCallback, AutoCloseable {
         return chosen == Checksums.OFF ? Checksums.ON : Checksums.OFF;
     }
 
-    /** Where the other member reaches it. */
+    /** Returns the URL that the other member dials. */
     URI url() {
         return URI.create((dialsTls() ? "https://" : "http://") + HOST + ":" + front.port());
     }
 
-    /** Whether its connections have gone through its forward proxy. */
+    /** Returns whether any traffic has passed through this member's forward proxy. */
     boolean hasTunneled() {
         return tunnel.bytes() > 0;
     }
@@ -161,7 +159,7 @@ final class Member implements RaftCallback, AutoCloseable {
         return transport().status().peers().get(0);
     }
 
-    /** Where the data of a snapshot is once Raft has its message. */
+    /** Returns the file that contains the data of a delivered snapshot. */
     Path dataOf(Envelope snapshot) {
         return row.has(Store.FILE_STORE)
                 ? store.path(snapshot)
@@ -177,7 +175,7 @@ final class Member implements RaftCallback, AutoCloseable {
     }
 
     private JettyRaftTransport.Builder builder() {
-        // No timeout is so short that a busy machine breaks a stream.
+        // Use long timeouts so that streams survive on a loaded machine.
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(id, new ClusterId(0xcafe))
                 .peerDialect(row.get(Dialect.class))
                 .groups(row.has(Groups.MANY_GROUPS))
@@ -240,7 +238,7 @@ final class Member implements RaftCallback, AutoCloseable {
         return own;
     }
 
-    /** Copies the data out of the transport's directory. */
+    /** A custom receiver that copies snapshot data out of the transport's directory. */
     private final class OwnStore implements SnapshotReceiver {
         @Override
         public Path directory() {
@@ -272,7 +270,7 @@ final class Member implements RaftCallback, AutoCloseable {
         reports.add(new Report(snapshot, status));
     }
 
-    /** Ends its process. {@link #start} begins another, with the same address and directory. */
+    /** Stops the transport. {@link #start} restarts it with the same address and directory. */
     void stop() {
         if (transport != null) {
             transport.close();

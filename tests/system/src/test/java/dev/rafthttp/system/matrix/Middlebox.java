@@ -18,12 +18,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What is in front of one member: a plain TCP link or a reverse proxy. It counts, resets and corrupts what passes. */
+/** A TCP forwarder or reverse proxy in front of a member. Counts bytes and injects resets and bit flips. */
 final class Middlebox implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("\r\nContent-Length: (\\d+)");
     private static final String EXPECT = "Expect: 100-continue\r\n";
 
-    /** A larger write is the data of an entry. */
+    /** Larger writes are assumed to contain entry data. */
     private static final int MAX_HEADER_BYTES = 4 << 10;
 
     private final Route route;
@@ -32,7 +32,7 @@ final class Middlebox implements AutoCloseable {
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicBoolean flipsBit = new AtomicBoolean();
 
-    /** @param listener with TLS if a proxy terminates that */
+    /** Starts forwarding to {@code member}. If {@code listener} is a TLS socket, the proxy terminates TLS. */
     Middlebox(Route route, ServerSocket listener, URI member) {
         this.route = route;
         this.member = member;
@@ -44,7 +44,7 @@ final class Middlebox implements AutoCloseable {
         return server.url().getPort();
     }
 
-    /** How many bytes have passed, in both directions. */
+    /** Returns the number of bytes forwarded in both directions. */
     long bytes() {
         return bytes.get();
     }
@@ -53,7 +53,7 @@ final class Middlebox implements AutoCloseable {
         server.closeConnections();
     }
 
-    /** Whether a bit is flipped in the next large write to the member. */
+    /** Sets whether to flip a bit in the next large write to the member. */
     void flipBit(boolean flips) {
         flipsBit.set(flips);
     }
@@ -118,7 +118,7 @@ final class Middlebox implements AutoCloseable {
             return;
         }
         for (int size = -1; size != 0; ) {
-            // Jetty sends the line break after a chunk with the next one.
+            // Jetty sends a chunk's trailing CRLF together with the next chunk.
             String line = readThrough(in, "\r\n");
             out.write(line.getBytes(StandardCharsets.ISO_8859_1));
             if (!line.isBlank()) {

@@ -42,11 +42,12 @@ import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 
 /**
- * What every {@link Combination} goes through: messages of each class, a slow Raft, a snapshot across a reset and one
- * across a restart, a flipped bit and an oversized message. Then order, exactness and accounting are checked.
+ * The test scenario for each {@link Combination}. It covers messages of every class, a slow callback, snapshots
+ * interrupted by a reset and by a restart, a flipped bit and an oversized message, and then checks ordering, integrity
+ * and accounting.
  *
- * <p>A feature must show its effect on the wire wherever both ends can have it, and the status must say when it is off.
- * Each message is numbered in its {@code commit} field.
+ * <p>A feature must be visible on the wire if both members support it, and the status must report when it is off. Each
+ * message carries a sequence number in its {@code commit} field.
  */
 final class Scenario {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -106,7 +107,6 @@ final class Scenario {
         checkAccounting();
     }
 
-    // Messages.
 
     private Envelope next(long group, MessageType type, byte[] data) {
         long number = sent.size() + 1L;
@@ -140,7 +140,7 @@ final class Scenario {
         return data;
     }
 
-    /** Messages of each class in each group. */
+    /** Sends messages of every class in every group and returns them. */
     private List<Envelope> sendRound() {
         List<Envelope> round = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -189,7 +189,7 @@ final class Scenario {
                         assertThat(arrived).as("order of %s", name).containsSubsequence(numbers(envelopes.stream())));
     }
 
-    /** A stream that is attached may have died unnoticed, so only a message proves it. */
+    /** Waits until probe messages arrive on both streams, because a dead stream can still appear attached. */
     private void awaitStreams() {
         List<List<Envelope>> probes = new ArrayList<>();
         eventually(() -> {
@@ -208,7 +208,6 @@ final class Scenario {
         return Objects.requireNonNull(sender.status().lanes().get(lane));
     }
 
-    // Features.
 
     private boolean expectsCompression() {
         return isPush && sender.compresses() && receiver.compresses();
@@ -254,7 +253,7 @@ final class Scenario {
         }
     }
 
-    /** While Raft holds a MsgApp, the next of its group waits, and heartbeats do not. Nothing is lost. */
+    /** Verifies that a pending MsgApp blocks later appends in its group but not heartbeats, and that none are lost. */
     private void slowRaft() {
         CompletableFuture<Void> taken = new CompletableFuture<>();
         receiver.appendTaken = taken;
@@ -276,7 +275,7 @@ final class Scenario {
         return sender.transport().sendSnapshot(snapshot, data);
     }
 
-    /** An upload resumes. etcd's single request fails, and Raft sends the snapshot again. */
+    /** Interrupts a snapshot with {@code fault}. An upload resumes; in the etcd dialect, the snapshot is resent. */
     private void snapshotAcross(Fault fault) throws Exception {
         long group = groups.get(groups.size() - 1);
         byte[] data = HexFormat.of().formatHex(noise(512 << 10)).getBytes(StandardCharsets.US_ASCII);
@@ -306,7 +305,7 @@ final class Scenario {
         assertThat(encoding.bytesAfter() < encoding.bytesBefore()).isEqualTo(expectsCompression());
     }
 
-    /** Only where checksums are what protects the bytes. A flip may also hit the framing of HTTP, and is repeated. */
+    /** Verifies that checksums detect a bit flip when TLS is off. Retries because the flip may hit HTTP framing. */
     private void flipBit() {
         if (expectsChecksums() && !receiver.listensWithTls()) {
             eventually(() -> {
@@ -320,7 +319,7 @@ final class Scenario {
         }
     }
 
-    /** A message above the receiver's limit is dropped with a reason, and takes no other with it. */
+    /** Verifies that a message above the receiver's limit is dropped without affecting other messages. */
     private void exceedLimit() {
         if (isPush && row.has(Ends.UNEQUAL)) {
             send(groups.get(0), MsgApp, noise(2 * Member.LOW_LIMIT));
@@ -329,7 +328,6 @@ final class Scenario {
         }
     }
 
-    // The end.
 
     private void checkExactness() {
         assertThat(numbers(receiver.processed.stream())).doesNotHaveDuplicates();
@@ -352,7 +350,7 @@ final class Scenario {
             long rejected = sum(status, lane -> lane.dropped().getOrDefault(DropReason.REFUSED, 0L));
             long dropped = sum(status, lane -> lane.dropped().values().stream().reduce(0L, Long::sum));
             assertThat(written + dropped - rejected).as("%s", status).isEqualTo(sent.size());
-            // etcd's dialect acknowledges nothing.
+            // The etcd dialect has no acknowledgments.
             if (isPush) {
                 assertThat(sum(status, LaneStatus::delivered) + inDoubt + rejected)
                         .as("%s", status)

@@ -1,4 +1,4 @@
-/** One scenario over all pairs of feature settings, on the public API. */
+/** Pairwise tests of the transport's feature settings through the public API. */
 @NullMarked
 package dev.rafthttp.system.matrix;
 

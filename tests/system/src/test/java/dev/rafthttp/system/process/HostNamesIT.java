@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Members whose hosts have names that etcd takes and RFC 2396 forbids; a file of hosts says where they are. */
+/** Tests host names that etcd accepts but RFC 2396 forbids. The names are resolved from a hosts file. */
 class HostNamesIT extends SidecarFixture {
     private ChildProcess start(String id, URI node, String dialect, String... peers) throws IOException {
         Path hosts = Files.writeString(
@@ -50,7 +50,7 @@ class HostNamesIT extends SidecarFixture {
         second.awaitHealthy(nodeB);
         DataInputStream received = attach(nodeB);
         awaitStreams();
-        // On a busy machine, b gives up a stream for which it waits longer than a second.
+        // Retry, because on a loaded machine b may time out a stream after one second.
         postUntilReceived(frames(1, 1));
 
         assertThat(post(frames(2, 100)).statusCode()).isEqualTo(200);

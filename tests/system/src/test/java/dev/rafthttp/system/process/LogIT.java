@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the executable logs when all is well. */
+/** Tests the log output of a healthy sidecar. */
 class LogIT extends SidecarFixture {
     @ParameterizedTest
     @ValueSource(strings = {"info", "debug"})
@@ -22,7 +22,7 @@ class LogIT extends SidecarFixture {
                                 "--cluster-id=cafe",
                                 "--peer=a=" + peerA,
                                 "--listen-node=" + nodeA,
-                                // As a relative path does that begins with "./".
+                                // Include a "." segment, as in a resolved relative path.
                                 "--snapshot-dir=" + folder + "/./snapshots",
                                 "--state-dir=" + folder + "/./state",
                                 "--log-level=" + level))

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A relay whose target is a name, and a name server that fails once the name has been looked up. */
+/** Tests a relay whose target host name stops resolving after the first lookup. */
 class NextHopNameIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -39,7 +39,7 @@ class NextHopNameIT {
     void start() throws IOException {
         member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         member.createContext("/", exchange -> {
-            // Each request is a dial of its own.
+            // Force a new connection for each request.
             exchange.getResponseHeaders().add("Connection", "close");
             exchange.sendResponseHeaders(204, -1);
             exchange.close();
@@ -81,7 +81,7 @@ class NextHopNameIT {
 
         Files.delete(folder.resolve("hosts"));
 
-        // Java itself remembers an address for a second.
+        // The JVM caches lookups for one second.
         await().atMost(LIMIT).until(() -> {
             assertThat(status()).isEqualTo(204);
             return relay.output().contains("the last addresses of member.example are used");

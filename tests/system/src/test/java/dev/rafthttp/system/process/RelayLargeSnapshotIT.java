@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A snapshot of 1 GiB through a relay whose heap is 128 MiB: the relay is a process of its own, both ends are here. */
+/** Sends a 1 GiB snapshot through a relay process with a 128 MiB heap. */
 class RelayLargeSnapshotIT {
     private static final long GIB = 1L << 30;
     private static final int CHUNK = 1 << 20;
@@ -72,7 +72,7 @@ class RelayLargeSnapshotIT {
                 .start(folder.resolve("log"));
     }
 
-    /** Waits until the relay listens. */
+    /** Connects to the relay, retrying until it is listening. */
     private static Socket connect(URI frontend) throws IOException {
         Socket socket = await().atMost(Duration.ofMinutes(5))
                 .ignoreException(ConnectException.class)

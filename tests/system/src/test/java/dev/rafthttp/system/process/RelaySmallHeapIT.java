@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A relay of little memory that is sent more than it can hold: every exchange ends, and later messages pass. */
+/** Overloads a relay with a small heap, and verifies that every request terminates and that the relay recovers. */
 class RelaySmallHeapIT {
     private static final Pattern LIMIT = Pattern.compile("raft message too large \\(the limit is (\\d+) bytes\\)");
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -95,14 +95,14 @@ class RelaySmallHeapIT {
         threads.shutdownNow();
     }
 
-    /** That of a post, as the relay refuses what is above it. */
+    /** Returns the POST size limit, parsed from the response to an oversized request. */
     private int limit() throws IOException {
         Socket socket = send("/raft", Integer.MAX_VALUE, new byte[0], 0);
         Matcher response = LIMIT.matcher(reader(socket).lines().collect(Collectors.joining("\n")));
         return response.find() ? Integer.parseInt(response.group(1)) : 0;
     }
 
-    /** Sends headers and as many bytes of the body as are taken; the first bytes are the given ones. */
+    /** Sends a POST whose body is {@code first}, zero-padded to {@code bytes}. Stops if the server rejects it. */
     private Socket send(String path, long announced, byte[] first, int bytes) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), frontend.getPort());
         sockets.add(socket);
@@ -119,7 +119,7 @@ class RelaySmallHeapIT {
                 out.write(new byte[Math.min(PIECE, bytes - sent)]);
             }
         } catch (IOException refused) {
-            // Its response may be there all the same.
+            // A response may still be readable.
         }
         return socket;
     }
@@ -128,7 +128,7 @@ class RelaySmallHeapIT {
         return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
     }
 
-    /** The status of the response to a request; "closed" if its connection ends without. Fails if neither comes. */
+    /** Returns the response status, or "closed" if the connection closes first. Throws on a read timeout. */
     private static String outcome(Socket socket) throws IOException {
         try {
             String line = reader(socket).readLine();
@@ -142,7 +142,7 @@ class RelaySmallHeapIT {
         return Message.newBuilder().setType(type).setFrom(0xb).setTo(0xa).setTerm(7);
     }
 
-    /** The beginning of a message whose context is of so many bytes. */
+    /** Returns the first 64 bytes of a message with a context of the given size. */
     private static byte[] beginningOf(Message.Builder message, int context) {
         byte[] whole = message.setContext(ByteString.copyFrom(new byte[context]))
                 .build()
@@ -157,7 +157,7 @@ class RelaySmallHeapIT {
                 .array();
     }
 
-    /** A message of almost as many bytes as the limit, whole. */
+    /** Asserts that the relay forwards a message just below the size limit. */
     private void assertPasses() throws IOException {
         byte[] large = message(MessageType.MsgHeartbeat)
                 .setContext(ByteString.copyFrom(new byte[limit - 100]))
@@ -184,12 +184,12 @@ class RelaySmallHeapIT {
         for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
             List<String> ends = new ArrayList<>();
             for (Socket socket : each.getValue()) {
-                // Its last byte, if it is still waited for: what is whole then is no message.
+                // Send the last byte in case the relay is still reading. The completed body is not a valid message.
                 try {
                     socket.getOutputStream().write(0);
                     socket.shutdownOutput();
                 } catch (IOException respondedEarly) {
-                    // As it should be.
+                    // Expected if the request was already rejected.
                 }
                 ends.add(outcome(socket));
             }
@@ -203,7 +203,7 @@ class RelaySmallHeapIT {
                 .doesNotContainKey("204");
         assertThat(relay.output()).contains("memory limit exceeded");
 
-        // More than the heap holds, one after the other.
+        // Send twice the heap size sequentially to verify that memory is released.
         await().atMost(PATIENCE).untilAsserted(this::assertPasses);
         for (int i = 0; i < 2 * HEAP_MIB * (1 << 20) / limit; i++) {
             assertPasses();

@@ -12,9 +12,9 @@ import java.io.DataInputStream;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The sidecar of member b gets SIGTERM while its node is attached. */
+/** Sends SIGTERM to sidecar b while its node is attached. */
 class ShutdownIT extends SidecarFixture {
-    /** Far longer than any test waits. */
+    /** A grace period that outlasts every test. */
     private static final String ENDLESS = "3600s";
 
     private ChildProcess sidecar;

@@ -45,7 +45,7 @@ import org.eclipse.jetty.util.IO;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** 2 GiB between two sidecars with heaps of 64 MiB, while the link is reset 20 times and the receiver is killed twice. */
+/** Transfers 2 GiB between sidecars with 64 MiB heaps, resetting the link 20 times and killing the receiver twice. */
 @Tag("network")
 class SidecarLargeSnapshotIT extends SidecarFixture {
     private static final long SIZE = 2L << 30;
@@ -149,8 +149,9 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
     }
 
     /**
-     * Forwards TCP to b, and counts the bytes towards it. Beyond a limit it loses them, until it is reset. So every fault hits the
-     * transfer however slow the test is, and all that was in flight counts as sent.
+     * A TCP proxy in front of b that counts the bytes sent to b. Once the limit is reached, it discards data until it
+     * is reset. This ensures that every fault interrupts the transfer regardless of timing, and that in-flight data is
+     * counted as sent.
      */
     private final class Link implements AutoCloseable {
         static final long BETWEEN_FAULTS = SIZE / (FAULTS + 1);
@@ -200,7 +201,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
                     }
                 }
             } catch (IOException reset) {
-                // Both ends are reset too.
+                // Closing the sockets propagates the reset to both sides.
             }
         }
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A sidecar of little memory that is sent more than it can hold: every exchange ends, and later messages flow. */
+/** Overloads a sidecar with a small heap, and verifies that every request terminates and that the sidecar recovers. */
 class SmallHeapIT extends SidecarFixture {
     private static final Pattern LIMITS =
             Pattern.compile("derived from the heap of (\\d+) bytes: (\\d+) bytes per message, (\\d+) per post");
@@ -81,7 +81,7 @@ class SmallHeapIT extends SidecarFixture {
         }
     }
 
-    /** Sends headers and as many bytes of the body as are taken; the first bytes are the given ones. */
+    /** Sends a POST whose body is {@code first}, zero-padded to {@code bytes}. Stops if the server rejects it. */
     private Socket send(URI url, String path, String headers, long announced, byte[] first, int bytes)
             throws IOException {
         Socket socket = connect(url);
@@ -97,7 +97,7 @@ class SmallHeapIT extends SidecarFixture {
                 out.write(new byte[Math.min(PIECE, bytes - sent)]);
             }
         } catch (IOException refused) {
-            // Its response may be there all the same.
+            // A response may still be readable.
         }
         return socket;
     }
@@ -110,7 +110,7 @@ class SmallHeapIT extends SidecarFixture {
         }
     }
 
-    /** The status of the response to a request; "closed" if its connection ends without. Fails if neither comes. */
+    /** Returns the response status, or "closed" if the connection closes first. Throws on a read timeout. */
     private static String outcome(Socket socket) throws IOException {
         try {
             String line = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))
@@ -125,7 +125,7 @@ class SmallHeapIT extends SidecarFixture {
         return ByteBuffer.allocate(Long.BYTES).putLong(length).array();
     }
 
-    /** The beginning of a message whose context is of so many bytes. */
+    /** Returns the first 64 bytes of a message with a context of the given size. */
     private static byte[] messageHeader(int context) {
         byte[] whole = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
@@ -192,12 +192,13 @@ class SmallHeapIT extends SidecarFixture {
         for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
             List<String> ends = new ArrayList<>();
             for (Socket socket : each.getValue()) {
-                // Its last byte, if it is still waited for: what is whole then is no message, or one for nobody.
+                // Complete the body in case the sidecar is still reading. The result is malformed or has no valid
+                // recipient.
                 try {
                     socket.getOutputStream().write(new byte[9]);
                     socket.shutdownOutput();
                 } catch (IOException respondedEarly) {
-                    // As it should be.
+                    // Expected if the request was already rejected.
                 }
                 ends.add(outcome(socket));
             }
@@ -210,7 +211,7 @@ class SmallHeapIT extends SidecarFixture {
         closeSockets();
 
         assertMessagesFlow();
-        // Refused before the heap is full: where it runs out, any thread may be the one that fails.
+        // Requests must be rejected before the heap is full, because an OutOfMemoryError can hit any thread.
         assertThat(sidecar.output())
                 .contains("all that is being received by posts has", "posts from the node use")
                 .doesNotContain("Java heap space");

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An executable whose log is not read, or that cannot stop in order. */
+/** Tests processes whose log output is blocked or whose shutdown hangs. */
 @Tag("service")
 class StalledProcessIT extends SidecarFixture {
     private Command sidecar() {
@@ -28,7 +28,7 @@ class StalledProcessIT extends SidecarFixture {
                 "--snapshot-dir=" + folder.resolve("snapshots"),
                 "--state-dir=" + folder.resolve("state"),
                 "--shutdown-grace=30s",
-                // Jetty then logs from every thread, and fills the pipe at once.
+                // At this level Jetty logs from every thread, which fills the pipe quickly.
                 "--log-level=trace"));
     }
 
@@ -40,13 +40,13 @@ class StalledProcessIT extends SidecarFixture {
         sidecar.awaitHealthy(nodeA);
         awaitStreams();
 
-        // Each of these requests logs hundreds of lines, which fills the pipe and then the log's queue.
+        // Each request logs hundreds of lines, filling the pipe and then the log queue.
         for (int i = 0; i < 100; i++) {
             assertThat(get(nodeA.resolve("/healthz")).statusCode()).isEqualTo(200);
         }
         postUntilReceived(frames(1, 1));
 
-        // Process.destroy would close the pipes, and so free the writer.
+        // Process.destroy would close the pipes and unblock the log writer.
         sidecar.process().toHandle().destroy();
         assertThat(sidecar.awaitExit(PATIENCE)).isZero();
     }

@@ -16,13 +16,13 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 /**
- * A client that claims to be a peer of member a, with a new connection for each request.
+ * A raw HTTP client that poses as a peer of member a. Opens a new connection for each request.
  *
- * @param tls used if the URL is https
- * @param version the only TLS version that it offers
+ * @param tls the TLS context for https URLs
+ * @param version the only TLS version to offer
  */
 record RawPeer(MemberId id, URI url, SSLContext tls, String version) {
-    /** The status if the server ends the handshake or the connection instead of responding. */
+    /** The status reported when the server aborts the handshake or closes the connection without responding. */
     static final int DISCONNECTED = -1;
 
     record Response(int status, String location) {
@@ -35,7 +35,7 @@ record RawPeer(MemberId id, URI url, SSLContext tls, String version) {
         return send(methodAndTarget, headers + "\nContent-Length: " + body.length, body);
     }
 
-    /** Sends a chunked body, which ends after one chunk. */
+    /** Sends a chunked request body that consists of a single chunk. */
     Response stream(String methodAndTarget, byte[] chunk) {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         body.writeBytes(ascii(Integer.toHexString(chunk.length) + "\n"));

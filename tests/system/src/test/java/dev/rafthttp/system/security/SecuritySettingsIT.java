@@ -59,8 +59,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each security setting holds for each way in, on each kind of server; or else it is rejected. Member a has all of the
- * settings at once, and each client violates exactly one. The client that violates none shows that the requests work.
+ * Verifies that each security setting is either enforced on every endpoint and server type, or rejected as unsupported.
+ * Member a enables all settings, and each client violates exactly one. The valid client serves as a control.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SecuritySettingsIT {
@@ -70,15 +70,15 @@ class SecuritySettingsIT {
 
     private enum Host {
         OWN_SERVER,
-        /** The application's connector trusts more CAs, accepts TLS 1.2, and only asks for a certificate. */
+        /** The application's connector trusts extra CAs, accepts TLS 1.2, and makes client certificates optional. */
         MOUNTED_ON_LAX_SERVER,
         RELAY_FRONTEND,
         RELAY_UPLINK,
         CONTEXT_ON_OWN_SERVER,
-        /** The application's connector has the transport's SSLContext, but only asks for a certificate. */
+        /** The application's connector uses the transport's SSLContext, but makes client certificates optional. */
         CONTEXT_MOUNTED,
 
-        // These cannot meet the settings, so they admit nobody.
+        // This host and the following ones cannot enforce the settings, so they must reject all clients.
         MOUNTED_WITHOUT_TLS,
         SERVER_TLS_MOUNTED_WITHOUT_TLS,
         CONTEXT_MOUNTED_WITHOUT_TLS,
@@ -207,7 +207,7 @@ class SecuritySettingsIT {
         assertThat(raft.processed()).doesNotContain(oversized);
     }
 
-    /** Sends further messages until one arrives, because a relay takes a stream only while it has the other half. */
+    /** Sends messages until one arrives, because a relay accepts a stream only once its other half is attached. */
     private void deliver(RawPeer peer, Way way) {
         long before = indexes.get();
         await().atMost(PATIENCE).until(() -> {
@@ -277,7 +277,7 @@ class SecuritySettingsIT {
         return message.build();
     }
 
-    /** Peer b pushes, and peer c pulls. */
+    /** Returns peer c for pull streams and peer b for all other requests. */
     private RawPeer peer(Host host, Way way, Client client) throws Exception {
         if (!urls.containsKey(host)) {
             urls.put(host, start(host));
@@ -347,7 +347,7 @@ class SecuritySettingsIT {
         return URI.create((context.isPresent() ? "https" : "http") + "://127.0.0.1:" + connector.getLocalPort());
     }
 
-    /** The relay has the settings. The member behind it has none beyond mutual TLS. */
+    /** Starts a relay that enforces the settings, in front of a member that only requires mutual TLS. */
     private URI relay(boolean isBesideMember) throws IOException {
         URI frontendOfA = freeUrl();
         URI frontendOfB = freeUrl();

@@ -9,7 +9,7 @@ import java.util.Base64;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/** The requests by which a peer reaches a member, written by hand so that no check of our own client applies. */
+/** The request types that a peer can send. They are handwritten to bypass the checks in our own client. */
 enum Way {
     POST {
         @Override
@@ -59,7 +59,7 @@ enum Way {
             return peer.request(target, PARTIAL + completion, new byte[0]).status();
         }
     },
-    /** Takes the member's messages instead of bringing any. */
+    /** Receives the member's messages instead of sending one. */
     PULL_STREAM {
         @Override
         int deliver(RawPeer peer, Message message) {
@@ -71,7 +71,7 @@ enum Way {
     private static final String OCTETS = "Content-Type: application/octet-stream";
     private static final String PARTIAL = "Content-Type: application/partial-upload\nUpload-Complete: ";
 
-    /** Returns the status of the request that failed, or else of the last one. */
+    /** Sends the message. Returns the status of the first failed request, or of the last request if none fails. */
     abstract int deliver(RawPeer peer, Message message);
 
     private static byte[] framed(Message message) {

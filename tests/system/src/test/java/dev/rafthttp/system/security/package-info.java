@@ -1,4 +1,4 @@
-/** The security settings, on every way in. */
+/** Tests that security settings are enforced on every endpoint. */
 @NullMarked
 package dev.rafthttp.system.security;
 
