@@ -47,11 +47,11 @@ state = check(status.sync_detailed(client=a), 200)
 assert (state.member, state.cluster, [peer.id for peer in state.peers]) == ("a", "cafe", ["b"]), state
 
 frames = File(payload=io.BytesIO(framed(HEARTBEAT) * 3))
-account = check(send_messages.sync_detailed(client=a, body=frames), 200)
-assert (account.accepted, account.dropped) == (3, 0), account
+result = check(send_messages.sync_detailed(client=a, body=frames), 200)
+assert (result.accepted, result.dropped) == (3, 0), result
 message = Message(type_=MessageType.MSGHEARTBEAT, from_="10", to="11", term="8", context="AP8=")
-account = check(send_messages.sync_detailed(client=a, body=message), 200)
-assert (account.accepted, account.dropped) == (1, 0), account
+result = check(send_messages.sync_detailed(client=a, body=message), 200)
+assert (result.accepted, result.dropped) == (1, 0), result
 
 settings = PeerSettings(urls=["http://127.0.0.1:9"], dialect=Dialect.ETCD)
 assert check(put_peer.sync_detailed("c", client=a, body=settings), 200).urls == settings.urls
@@ -64,7 +64,7 @@ posted = File(payload=io.BytesIO(framed(SNAPSHOT) + SNAPSHOT_DATA))
 assert check(send_snapshot.sync_detailed(client=a, body=posted), 202).id == "b-1-9"
 deadline = time.monotonic() + 20
 while (received := get_snapshot_data.sync_detailed("1", "9", client=b)).status_code == 404:
-    assert time.monotonic() < deadline, "the snapshot data did not come"
+    assert time.monotonic() < deadline, "timed out waiting for the snapshot data"
     time.sleep(0.05)
 assert check(received, 200).payload.read() == SNAPSHOT_DATA
 part = get_snapshot_data.sync_detailed("1", "9", client=b, range_="bytes=1-3")

@@ -44,19 +44,19 @@ assert.match((await a.GET("/v1/peers/{id}", c)).error?.error ?? "", /\bc\b/);
 
 const posted = new Blob([framed(snapshot), snapshotData]);
 assert.equal((await a.POST("/v1/snapshots", { body: posted, ...binary })).data?.id, "b-1-9");
-const ninth = { params: { path: { term: "1", index: "9" } }, parseAs: "arrayBuffer" as const };
+const snapshotRequest = { params: { path: { term: "1", index: "9" } }, parseAs: "arrayBuffer" as const };
 const deadline = Date.now() + 20_000;
-let received = await b.GET("/v1/snapshots/{term}-{index}", ninth);
+let received = await b.GET("/v1/snapshots/{term}-{index}", snapshotRequest);
 while (received.response.status === 404) {
-    assert(Date.now() < deadline, "the snapshot data did not come");
+    assert(Date.now() < deadline, "timed out waiting for the snapshot data");
     await setTimeout(50);
-    received = await b.GET("/v1/snapshots/{term}-{index}", ninth);
+    received = await b.GET("/v1/snapshots/{term}-{index}", snapshotRequest);
 }
 assert.deepEqual(new Uint8Array(received.data ?? []), snapshotData);
 const part = await b.GET("/v1/snapshots/{term}-{index}", {
-    ...ninth,
-    params: { ...ninth.params, header: { Range: "bytes=1-3" } },
+    ...snapshotRequest,
+    params: { ...snapshotRequest.params, header: { Range: "bytes=1-3" } },
 });
 assert.equal(part.response.status, 206);
 assert.deepEqual(new Uint8Array(part.data ?? []), snapshotData.slice(1, 4));
-assert.equal((await b.DELETE("/v1/snapshots/{term}-{index}", ninth)).response.status, 204);
+assert.equal((await b.DELETE("/v1/snapshots/{term}-{index}", snapshotRequest)).response.status, 204);

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 STREAMS = {"/v1/messages", "/v1/messages/snapshots", "/v1/events", "/v1/tap"}
 
 # How long to read a streaming response.
-SHOWN_SECONDS = 0.1
+STREAM_READ_SECONDS = 0.1
 
 
 def varint(value):
@@ -50,39 +50,39 @@ schemathesis.openapi.format("utc-time", st.datetimes().map(lambda time: time.iso
 schemathesis.openapi.format("event-id", st.builds("{:016x}-{}-{}".format, unsigned, st.integers(0, 99), st.integers(0, 99)))
 
 
-def on_loopback(value):
+def to_loopback(value):
     """Rewrites all URLs in the value to loopback, because the sidecar dials every configured peer."""
     if isinstance(value, dict):
-        return {key: on_loopback(each) for key, each in value.items()}
+        return {key: to_loopback(each) for key, each in value.items()}
     if isinstance(value, list):
-        return [on_loopback(each) for each in value]
+        return [to_loopback(each) for each in value]
     return re.sub(r"^(https?)://.*:", r"\1://127.0.0.1:", value) if isinstance(value, str) else value
 
 
-def cut(response, **_):
-    """Truncates a streaming response to the bytes received within SHOWN_SECONDS."""
+def truncate(response, **_):
+    """Truncates a streaming response to the bytes received within STREAM_READ_SECONDS."""
     if response.status_code == 200:
-        timer = threading.Timer(SHOWN_SECONDS, response.raw.shutdown)
+        timer = threading.Timer(STREAM_READ_SECONDS, response.raw.shutdown)
         timer.start()
-        came = bytearray()
+        body = bytearray()
         try:
             while part := response.raw.read1(1 << 16):
-                came += part
+                body += part
         except urllib3.exceptions.HTTPError:
             # The stream was truncated in the middle of a chunk.
             pass
         timer.join()
-        response.raw = urllib3.HTTPResponse(io.BytesIO(came), response.raw.headers, preload_content=False)
+        response.raw = urllib3.HTTPResponse(io.BytesIO(body), response.raw.headers, preload_content=False)
     return response
 
 
 @schemathesis.hook
 def before_call(context, case, kwargs):
     if case.path.startswith("/v1/peers"):
-        case.body = on_loopback(case.body)
+        case.body = to_loopback(case.body)
     if case.method == "GET" and case.path in STREAMS:
         kwargs["stream"] = True
-        kwargs["hooks"] = {"response": cut}
+        kwargs["hooks"] = {"response": truncate}
 
 
 def is_lenient(value, name=None):

@@ -39,7 +39,7 @@ class MainTest {
         "--writers, 5000, between 1 and 4096",
         "--seed, x, long",
     })
-    void shouldSayInOneLineWhatIsExpectedWhenAnOptionIsWrong(String option, String value, String expected) {
+    void shouldPrintOneLineErrorWhenOptionIsInvalid(String option, String value, String expected) {
         int status = run(Map.of(), option, value);
 
         assertThat(status).isEqualTo(2);
@@ -48,7 +48,7 @@ class MainTest {
     }
 
     @Test
-    void shouldTakeTheEnvironmentsValueWhenTheCommandLineHasNone() {
+    void shouldUseEnvironmentWhenOptionIsOmitted() {
         int status = run(Map.of("RAFTHTTP_MEMBERS", "99"));
 
         assertThat(status).isEqualTo(2);
@@ -56,7 +56,7 @@ class MainTest {
     }
 
     @Test
-    void shouldTakeTheCommandLinesValueWhenTheEnvironmentHasAnother() {
+    void shouldPreferCommandLineOverEnvironment() {
         stop.raise();
 
         int status = run(Map.of("RAFTHTTP_MEMBERS", "99", "RAFTHTTP_KEEP", "true"), "--members", "5");
@@ -66,7 +66,7 @@ class MainTest {
     }
 
     @Test
-    void shouldExplainEveryOptionWhenAskedForHelp() {
+    void shouldListAllOptionsInHelp() {
         int status = run(Map.of(), "--help");
 
         assertThat(status).isZero();
@@ -82,7 +82,7 @@ class MainTest {
         RAFTHTTP_KV_URLS         | a=http://h:3              | --kv-urls members [a] do not match --initial-cluster [a, b]
         RAFTHTTP_LISTEN_KV       | nowhere                   | invalid --listen-kv nowhere: expected http://HOST:PORT
         """)
-    void shouldNameTheValueWhenANodesOptionIsInvalid(String variable, String value, String expected) {
+    void shouldReportValueWhenNodeOptionIsInvalid(String variable, String value, String expected) {
         Map<String, String> environment = new HashMap<>(Map.of(
                 "RAFTHTTP_NAME", "a",
                 "RAFTHTTP_INITIAL_CLUSTER", "a=http://h:1,b=http://h:2",
@@ -101,7 +101,7 @@ class MainTest {
     }
 
     @Test
-    void shouldEndInOrderWhenANodeIsStopped(@TempDir Path directory) {
+    void shouldExitCleanlyWhenNodeIsStopped(@TempDir Path directory) {
         stop.raise();
 
         assertThat(node(directory, "http://127.0.0.1:1")).isZero();
@@ -110,7 +110,7 @@ class MainTest {
     }
 
     @Test
-    void shouldExitWithOneWhenTheSidecarIsAnotherMembers(@TempDir Path directory) {
+    void shouldFailWhenSidecarBelongsToAnotherMember(@TempDir Path directory) {
         String address = FreeUrls.next().toString();
         try (ScriptedSidecar sidecar = new ScriptedSidecar(URI.create(address))) {
             assertThat(node(directory, address)).isEqualTo(1);
@@ -121,7 +121,7 @@ class MainTest {
     }
 
     @Test
-    void shouldExitWithOneAndAskNothingOfTheSidecarWhenItsPortIsTaken(@TempDir Path directory) throws IOException {
+    void shouldFailBeforeContactingSidecarWhenPortIsInUse(@TempDir Path directory) throws IOException {
         String address = FreeUrls.next().toString();
         try (ScriptedSidecar sidecar = new ScriptedSidecar(URI.create(address));
                 ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -137,7 +137,7 @@ class MainTest {
     }
 
     @Test
-    void shouldExitWithThreeWhenItsMemberIsRemoved(@TempDir Path directory) {
+    void shouldExitWithStatus3WhenMemberIsRemoved(@TempDir Path directory) {
         String address = FreeUrls.next().toString();
         // The sidecar must have the member ID that node() derives for its single-member cluster.
         MemberId member = ClusterIdentity.memberId(List.of(URI.create("http://127.0.0.1:2380")), "etcd-cluster");
@@ -145,13 +145,14 @@ class MainTest {
                 ScriptedSidecar sidecar =
                         new ScriptedSidecar(URI.create(address), member, ClusterIdentity.clusterId(List.of(member)))) {
             sidecar.setInitialEvents("event: member-removed\ndata: {\"member\":\"" + member
-                    + "\",\"reportedBy\":\"b\",\"reason\":\"no more\"}\n\n");
+                    + "\",\"reportedBy\":\"b\",\"reason\":\"decommissioned\"}\n\n");
 
             assertThat(node(directory, address)).isEqualTo(3);
 
-            assertThat(text(err)).contains("kvstore node: member " + member + " was removed from its cluster: no more");
+            assertThat(text(err))
+                    .contains("kvstore node: member " + member + " was removed from its cluster: decommissioned");
             assertThat(log.texts())
-                    .containsExactly("member " + member + " was removed from the cluster; stopping: no more");
+                    .containsExactly("member " + member + " was removed from the cluster; stopping: decommissioned");
             assertThat(log.all())
                     .allSatisfy(line -> assertThat(line.getThrowableProxy()).isNull());
         }

@@ -19,11 +19,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DependenciesTest {
     @ParameterizedTest
     @EnumSource
-    void shouldUseOnlyTheModulesBelowIt(ShippedModule module) {
+    void shouldDependOnlyOnAllowedModules(ShippedModule module) {
         noClasses()
                 .that(in(Set.of(module)))
                 .should()
-                .dependOnClassesThat(resideInAPackage("dev.rafthttp..").and(not(in(module.reach()))))
+                .dependOnClassesThat(resideInAPackage("dev.rafthttp..").and(not(in(module.allowedModules()))))
                 .check(CLASSES);
     }
 
@@ -46,12 +46,12 @@ class DependenciesTest {
     }
 
     @Test
-    void shouldHaveNoCycleBetweenPackages() {
+    void shouldHaveNoPackageCycles() {
         slices().matching("dev.(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
     @Test
-    void shouldKnowNoHttpLibraryInTheCore() {
+    void shouldNotUseHttpLibrariesInCore() {
         noClasses()
                 .that(in(Set.of(ShippedModule.CORE)))
                 .should()

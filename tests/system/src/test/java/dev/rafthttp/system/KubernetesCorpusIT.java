@@ -39,23 +39,23 @@ import org.junit.jupiter.api.Timeout;
 class KubernetesCorpusIT extends SidecarFixture {
     @Test
     @Timeout(600)
-    void shouldDeliverEveryMessageEqualInATenthOfTheBytesWhenBothSidecarsHaveCompression() throws Exception {
+    void shouldReduceTrafficTenfoldWhenCompressionIsEnabled() throws Exception {
         List<Message> corpus = corpus();
         assertThat(corpus.size()).isEqualTo(KubernetesCorpus.MESSAGES);
 
-        long plain = bytesOf(corpus, PeerEncoding.DEFAULT);
-        long compressed = bytesOf(corpus, new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
+        long plain = replay(corpus, PeerEncoding.DEFAULT);
+        long compressed = replay(corpus, new PeerEncoding(Checksums.AUTO, Optional.of(new ZstdCompression())));
 
-        System.out.printf("TCP payload: %d bytes without compression, %d with it%n", plain, compressed);
+        System.out.printf("TCP payload: %d bytes uncompressed, %d bytes compressed%n", plain, compressed);
         assertThat(compressed).isBetween(1L, plain / 10);
     }
 
     /** Replays the corpus and returns the total TCP payload between the sidecars, in both directions. */
-    private long bytesOf(List<Message> corpus, PeerEncoding encoding) throws Exception {
-        TunnelProxy between = new TunnelProxy();
-        start(options(LEADER, peerA, FOLLOWER, peerB, nodeA, encoding, between));
-        start(options(FOLLOWER, peerB, LEADER, peerA, nodeB, encoding, between));
-        running.add(between);
+    private long replay(List<Message> corpus, PeerEncoding encoding) throws Exception {
+        TunnelProxy proxy = new TunnelProxy();
+        start(options(LEADER, peerA, FOLLOWER, peerB, nodeA, encoding, proxy));
+        start(options(FOLLOWER, peerB, LEADER, peerA, nodeB, encoding, proxy));
+        running.add(proxy);
         DataInputStream follower = read();
         await().atMost(PATIENCE)
                 .until(() -> firstPeerOf(nodeA)
@@ -69,26 +69,26 @@ class KubernetesCorpusIT extends SidecarFixture {
             assertThat(next(follower)).isEqualTo(message);
         }
 
-        long bytes = between.bytes();
+        long bytes = proxy.bytes();
         close();
         running.clear();
         return bytes;
     }
 
     private SidecarOptions options(
-            long member, URI own, long other, URI others, URI node, PeerEncoding encoding, TunnelProxy between) {
-        SidecarOptions usual = Sidecars.options(
+            long member, URI memberUrl, long other, URI otherUrl, URI node, PeerEncoding encoding, TunnelProxy proxy) {
+        SidecarOptions defaults = Sidecars.options(
                 new MemberId(member),
-                own,
+                memberUrl,
                 new MemberId(other),
-                others,
+                otherUrl,
                 node,
                 folder,
                 Optional.empty(),
                 Optional.empty());
-        return usual.withTransport(TransportSettings.DEFAULT
+        return defaults.withTransport(TransportSettings.DEFAULT
                 .withEncoding(encoding)
-                .with(builder -> builder.forwardProxy(between.url()).unreachableTimeout(PATIENCE)));
+                .with(builder -> builder.forwardProxy(proxy.url()).unreachableTimeout(PATIENCE)));
     }
 
     private static List<Message> corpus() throws IOException {

@@ -18,7 +18,7 @@ public final class Loopback implements AutoCloseable {
 
     public Loopback() throws IOException {
         assertThat(holder.process().inputReader().readLine())
-                .as("a network namespace, which needs root and iproute2")
+                .as("network namespace setup (requires root and iproute2)")
                 .isEqualTo("up");
     }
 

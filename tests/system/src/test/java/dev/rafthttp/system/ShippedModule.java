@@ -33,17 +33,17 @@ enum ShippedModule {
             .importPaths(Stream.of(values()).map(module -> module.classes).toList());
 
     private final Path classes;
-    private final List<ShippedModule> uses;
+    private final List<ShippedModule> dependencies;
 
-    ShippedModule(String folder, ShippedModule... uses) {
-        this.classes = Checkout.resolve(folder).resolve("target/classes");
-        this.uses = List.of(uses);
+    ShippedModule(String directory, ShippedModule... dependencies) {
+        this.classes = Checkout.resolve(directory).resolve("target/classes");
+        this.dependencies = List.of(dependencies);
     }
 
     /** Returns this module and its allowed transitive dependencies. */
-    Set<ShippedModule> reach() {
+    Set<ShippedModule> allowedModules() {
         Set<ShippedModule> all = EnumSet.of(this);
-        uses.forEach(used -> all.addAll(used.reach()));
+        dependencies.forEach(used -> all.addAll(used.allowedModules()));
         return all;
     }
 

@@ -74,16 +74,16 @@ class TransportOptionsTest {
                         "$CA", "--peer-trusted-ca-file=" + files.trustedCaFile().orElseThrow());
     }
 
-    private SidecarOptions parse(String given) {
+    private SidecarOptions parse(String commandLine) {
         Parser parser = new Parser();
-        String[] args = ("probe " + expand(given)).strip().split(" +", -1);
+        String[] args = ("probe " + expand(commandLine)).strip().split(" +", -1);
         assertThat(Commands.run(args, Map.of(), System.out, System.err, List.of(parser)))
                 .isZero();
         return parser.options;
     }
 
-    private TransportConfig transport(String given) {
-        SidecarOptions options = parse(given);
+    private TransportConfig transport(String commandLine) {
+        SidecarOptions options = parse(commandLine);
         try (JettyRaftTransport transport = options.transport()
                 .builder(options.member(), options.cluster().id())
                 .build(new RecordingCallback())) {
@@ -92,7 +92,7 @@ class TransportOptionsTest {
     }
 
     @Test
-    void shouldApplyEachTransportOptionToTheBuilder() {
+    void shouldApplyTransportOptionsToBuilder() {
         TransportConfig config = transport("$LAB --peer-proxy-url=http://proxy:3128 --peer-checksums=on"
                 + " --peer-compression=zstd --peer-unreachable-timeout=2.5s --peer-proxied-stream-age=1m30s"
                 + " --peer-snapshot-timeout=1h --slow-delay=1500us --shutdown-grace=7s --snapshot-rate=1MiB"
@@ -113,12 +113,12 @@ class TransportOptionsTest {
     }
 
     @Test
-    void shouldUseNoTlsByDefault() {
+    void shouldDisableTlsByDefault() {
         assertThat(transport("$LAB --peer-client-cert-auth=false").tls()).isEmpty();
     }
 
     @Test
-    void shouldListenWithTlsWhenItsOwnUrlIsHttps() {
+    void shouldListenWithTlsWhenLocalUrlIsHttps() {
         TransportConfig config = transport("$LAB_TLS $MUTUAL");
 
         assertThat(config.tls()).contains(files);
@@ -126,7 +126,7 @@ class TransportOptionsTest {
     }
 
     @Test
-    void shouldUseTlsOnlyToDialWhenItListensOnHttp() {
+    void shouldUseTlsOnlyForDialingWhenListenUrlIsHttp() {
         String behindProxy = "$LAB_TLS --listen-peer-urls=http://127.0.0.1:11380 $CA ";
         Path ca = files.trustedCaFile().orElseThrow();
 
@@ -140,7 +140,7 @@ class TransportOptionsTest {
     }
 
     @Test
-    void shouldApplyEachRestrictionOfPeerCertificates() throws Exception {
+    void shouldApplyPeerCertificateRestrictions() throws Exception {
         Path crl = Files.writeString(directory.resolve("crl.pem"), TestCa.pem(new TestCa("intermediate").revoke()));
         String mutual = "$LAB_TLS $MUTUAL ";
 
@@ -157,7 +157,7 @@ class TransportOptionsTest {
     }
 
     @Test
-    void shouldBindCertificatesByTheNamesInInitialCluster() {
+    void shouldBindCertificatesToInitialClusterNames() {
         String options = "$LAB_TLS $MUTUAL --peer-cert-member-name=spiffe://example.org/{name},CN={id}";
         MemberBinding binding = transport(options).tls().orElseThrow().binding();
         NodePeer b = parse(options).cluster().peers().get(0);

@@ -29,7 +29,7 @@ class DemoIT {
     private final PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
 
     @Test
-    void shouldLoseNothingWhenTheLeaderIsKilledAndComesBack() {
+    void shouldLoseNoWritesWhenLeaderIsKilledAndRestarted() {
         int status = demo(false).run();
 
         assertThat(status).as(text()).isZero();
@@ -41,7 +41,7 @@ class DemoIT {
     }
 
     @Test
-    void shouldEndAtOnceAndCloseEverythingWhenTheUserStopsIt() {
+    void shouldExitAndCloseTransportsWhenStopped() {
         CompletableFuture<Integer> status = CompletableFuture.supplyAsync(demo(false)::run);
         await().atMost(TIMEOUT).until(() -> text().contains("writes/s"));
 
@@ -53,7 +53,7 @@ class DemoIT {
     }
 
     @Test
-    void shouldServeKeysUntilTheUserStopsItWhenItIsToKeepRunning() throws Exception {
+    void shouldServeKeysUntilStoppedWhenKeepIsSet() throws Exception {
         CompletableFuture<Integer> status = CompletableFuture.supplyAsync(demo(true)::run);
         await().atMost(TIMEOUT).until(() -> text().contains("keep running"));
         Matcher served =
@@ -77,7 +77,7 @@ class DemoIT {
     }
 
     @Test
-    void shouldExitWithOneWhenNoLeaderIsElectedInTime() {
+    void shouldFailWhenLeaderElectionTimesOut() {
         assertThat(new Demo(options(false), out, stop, Duration.ZERO).run()).isEqualTo(1);
         assertThat(text()).containsPattern("PROBLEM: .* within 0 s");
     }

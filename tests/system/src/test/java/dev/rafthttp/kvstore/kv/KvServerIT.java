@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class KvServerIT {
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final KvCluster cluster = new KvCluster(3, 1, true);
     private final HttpClient client = HttpClient.newHttpClient();
@@ -38,11 +38,11 @@ class KvServerIT {
     @BeforeEach
     void start() {
         cluster.start();
-        leadingNode();
+        leaderNode();
     }
 
     /** Waits for a leader, because a loaded machine can trigger an election at any time. */
-    private KvNode leadingNode() {
+    private KvNode leaderNode() {
         return await().until(cluster::leader, Optional::isPresent).orElseThrow();
     }
 
@@ -52,7 +52,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldServeAValueAtEveryMemberWhenItWasPutAtTheLeader() throws Exception {
+    void shouldReplicateValueToAllMembers() throws Exception {
         awaitPut("a/b c", "value");
 
         for (URI member : cluster.kvUrls().values()) {
@@ -65,7 +65,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldRedirectToTheLeaderWhenAFollowerIsWrittenTo() throws Exception {
+    void shouldRedirectWritesFromFollowerToLeader() throws Exception {
         await().untilAsserted(() -> {
             HttpResponse<String> response = put(follower(), "key", "value");
             assertThat(response.statusCode()).isEqualTo(307);
@@ -74,7 +74,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldRespondWithNotFoundWhenThereIsNoSuchKey() throws Exception {
+    void shouldReturn404WhenKeyIsMissing() throws Exception {
         HttpResponse<String> response = get(leader(), "nothing");
 
         assertThat(response.statusCode()).isEqualTo(404);
@@ -82,7 +82,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldTellItsStateAndAllKeysAtEveryMemberWhenAskedWithoutOne() throws Exception {
+    void shouldServeStatusAndKeyListOnAllMembers() throws Exception {
         awaitPut("a/b c", "value");
 
         for (URI member : cluster.kvUrls().values()) {
@@ -91,7 +91,7 @@ class KvServerIT {
                 assertThat(status.keySet())
                         .containsExactly("member", "name", "leader", "term", "appliedIndex", "keys", "digest");
                 assertThat(status.get("leader").getAsString())
-                        .isEqualTo(leadingNode().id().toString());
+                        .isEqualTo(leaderNode().id().toString());
                 assertThat(status.get("keys").getAsInt()).isEqualTo(1);
                 assertThat(status.get("digest").getAsString())
                         .isEqualTo(json(leader(), "/status").get("digest").getAsString());
@@ -113,7 +113,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldNotBeReadyButAliveWhenNobodyLeads() throws Exception {
+    void shouldBeHealthyButNotReadyWithoutLeader() throws Exception {
         URI follower = follower();
         List<MemberId> others = cluster.kvUrls().keySet().stream()
                 .filter(id -> !follower.equals(cluster.kvUrls().get(id)))
@@ -132,24 +132,24 @@ class KvServerIT {
     }
 
     @Test
-    void shouldTellItsStateAndItsKeysWhenRaftIsBusy() throws Exception {
-        KvNode leader = leadingNode();
+    void shouldServeStatusAndKeysWhenRaftThreadIsBlocked() throws Exception {
+        KvNode leader = leaderNode();
         URI url = leader();
-        CountDownLatch isBusy = new CountDownLatch(1);
-        CountDownLatch mayGoOn = new CountDownLatch(1);
+        CountDownLatch blocked = new CountDownLatch(1);
+        CountDownLatch release = new CountDownLatch(1);
         // Block the Raft thread in a put callback. If the put has already completed, the callback runs on the test
         // thread instead, so retry.
         Thread test = Thread.currentThread();
-        while (isBusy.getCount() > 0) {
-            CompletableFuture<Void> held = leader.put("key", ByteString.copyFromUtf8("value"))
+        while (blocked.getCount() > 0) {
+            CompletableFuture<Void> pending = leader.put("key", ByteString.copyFromUtf8("value"))
                     .thenRun(() -> {
                         if (Thread.currentThread() != test) {
-                            isBusy.countDown();
-                            awaitDown(mayGoOn);
+                            blocked.countDown();
+                            awaitLatch(release);
                         }
                     });
-            if (!held.isDone()) {
-                awaitDown(isBusy);
+            if (!pending.isDone()) {
+                awaitLatch(blocked);
             }
         }
 
@@ -158,11 +158,11 @@ class KvServerIT {
             assertThat(json(url, KvServer.KEYS_PATH).get("entries")).hasToString("{\"key\":\"dmFsdWU=\"}");
             assertThat(get(url, "key").body()).isEqualTo("value");
         } finally {
-            mayGoOn.countDown();
+            release.countDown();
         }
     }
 
-    private static void awaitDown(CountDownLatch latch) {
+    private static void awaitLatch(CountDownLatch latch) {
         try {
             assertThat(latch.await(30, TimeUnit.SECONDS)).isTrue();
         } catch (InterruptedException e) {
@@ -171,7 +171,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldRefuseAValueWhenItIsAboveTheLimit() throws Exception {
+    void shouldRejectValueWhenSizeExceedsLimit() throws Exception {
         assertThat(put(leader(), "key", "x".repeat(KvServer.MAX_VALUE_BYTES + 1))
                         .statusCode())
                 .isEqualTo(413);
@@ -180,7 +180,7 @@ class KvServerIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldBeHeardByAClientThatWritesAllBeforeItReadsWhenAValueIsAboveTheLimit(boolean isChunked) throws Exception {
+    void shouldReturn413WhenClientSendsOversizedBodyBeforeReading(boolean isChunked) throws Exception {
         URI leader = leader();
         byte[] mebibyte = new byte[1 << 20];
         int mebibytes = 32;
@@ -213,7 +213,7 @@ class KvServerIT {
     }
 
     @Test
-    void shouldNameTheMethodsWhenAnotherIsUsed() throws Exception {
+    void shouldListAllowedMethodsWhenMethodIsUnsupported() throws Exception {
         HttpResponse<String> response =
                 send(HttpRequest.newBuilder(uri(leader(), "key")).DELETE().build());
 
@@ -222,10 +222,10 @@ class KvServerIT {
     }
 
     @Test
-    void shouldServeAgainAtTheSameAddressWhenAMemberComesBack() throws Exception {
+    void shouldServeOnSameAddressAfterRestart() throws Exception {
         awaitPut("key", "value");
         URI address = leader();
-        MemberId killed = leadingNode().id();
+        MemberId killed = leaderNode().id();
 
         cluster.kill(killed);
         cluster.restart(killed);
@@ -242,7 +242,7 @@ class KvServerIT {
     }
 
     private URI url(boolean leading) {
-        MemberId leader = leadingNode().id();
+        MemberId leader = leaderNode().id();
         return cluster.kvUrls().entrySet().stream()
                 .filter(member -> member.getKey().equals(leader) == leading)
                 .findFirst()
@@ -275,7 +275,7 @@ class KvServerIT {
     private HttpResponse<String> send(HttpRequest request) throws IOException, InterruptedException {
         return client.send(
                 HttpRequest.newBuilder(request, (name, value) -> true)
-                        .timeout(LIMIT)
+                        .timeout(TIMEOUT)
                         .build(),
                 BodyHandlers.ofString());
     }

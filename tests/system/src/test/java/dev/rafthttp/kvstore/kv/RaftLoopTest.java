@@ -22,7 +22,7 @@ class RaftLoopTest {
     }
 
     @Test
-    void shouldRunTasksInOrderOnItsThreadWhenTheyAreExecuted() {
+    void shouldRunTasksInOrderOnLoopThread() {
         List<String> ran = new CopyOnWriteArrayList<>();
 
         for (int i = 0; i < 3; i++) {
@@ -35,11 +35,11 @@ class RaftLoopTest {
     }
 
     @Test
-    void shouldSaySoAndGoOnWhenATaskFails() {
+    void shouldLogAndContinueWhenTaskFails() {
         CompletableFuture<Void> next = new CompletableFuture<>();
         try (LogLines log = LogLines.of(RaftLoop.class)) {
             loop.execute(() -> {
-                throw new IllegalStateException("on purpose");
+                throw new IllegalStateException("test failure");
             });
             loop.execute(() -> next.complete(null));
 
@@ -49,17 +49,17 @@ class RaftLoopTest {
     }
 
     @Test
-    void shouldRunWhatIsQueuedAndForgetWhatIsLaterWhenTheNodeEnds() {
+    void shouldRunQueuedTasksAndCancelDelayedTasksWhenNodeTerminates() {
         List<String> ran = new CopyOnWriteArrayList<>();
         loop.schedule(() -> ran.add("later"), 1, TimeUnit.HOURS);
-        CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Void> terminated = new CompletableFuture<>();
         loop.execute(() -> {
             loop.execute(() -> ran.add("queued"));
             loop.onRaftNodeTerminate();
-            ended.complete(null);
+            terminated.complete(null);
         });
 
-        ended.join();
+        terminated.join();
         loop.close();
 
         assertThat(ran).containsExactly("queued");

@@ -37,7 +37,7 @@ class WriterTest {
     }
 
     @Test
-    void shouldFindEveryWriteWhenTheStoreKeepsThem() {
+    void shouldReportNoViolationsWhenStoreKeepsAllWrites() {
         run(5 * Writer.KEYS);
 
         assertThat(writer.missingFrom(store.entries)).isEmpty();
@@ -47,7 +47,7 @@ class WriterTest {
     }
 
     @Test
-    void shouldTryAgainWhenAFailureIsTransient() {
+    void shouldRetryWhenFailureIsTransient() {
         store.failures.add(new NotLeaderException(MemberEndpoint.of(1), null));
         store.failures.add(new CannotReplicateException(null));
         store.failures.add(new RejectedExecutionException());
@@ -61,8 +61,8 @@ class WriterTest {
     }
 
     @Test
-    void shouldAcceptItsOwnValueWhenAnUnheardAttemptWasCommitted() {
-        store.committingFailures.add(new IndeterminateStateException());
+    void shouldReportNoViolationWhenUnacknowledgedWriteWasCommitted() {
+        store.failuresAfterCommit.add(new IndeterminateStateException());
 
         run(2 * Writer.KEYS);
 
@@ -71,8 +71,8 @@ class WriterTest {
     }
 
     @Test
-    void shouldTellWhenAnAcknowledgedWriteWasLostAndWrittenOver() {
-        store.losing = 3;
+    void shouldReportViolationWhenOverwritingLostWrite() {
+        store.lostPut = 3;
 
         run(2 * Writer.KEYS);
 
@@ -80,7 +80,7 @@ class WriterTest {
     }
 
     @Test
-    void shouldTellWhenAnAcknowledgedWriteIsMissingAtTheEnd() {
+    void shouldReportAcknowledgedWritesMissingFromFinalState() {
         run(Writer.KEYS);
         Map<String, ByteString> entries = new TreeMap<>(store.entries);
         entries.remove("writer-7/5");
@@ -93,7 +93,7 @@ class WriterTest {
     }
 
     @Test
-    void shouldSaySoAndEndWhenAFailureIsNotTransient() {
+    void shouldLogAndStopWhenFailureIsPermanent() {
         store.failures.add(new ClassCastException("a bug"));
         try (LogLines log = LogLines.of(Writer.class)) {
             writer.start();
@@ -118,11 +118,11 @@ class WriterTest {
         /** Exceptions thrown by the next puts before the write is applied. */
         private final Queue<RuntimeException> failures = new ArrayDeque<>();
         /** Exceptions thrown by the next puts after the write is applied. */
-        private final Queue<RuntimeException> committingFailures = new ArrayDeque<>();
+        private final Queue<RuntimeException> failuresAfterCommit = new ArrayDeque<>();
 
         private final Map<String, ByteString> entries = new TreeMap<>();
         /** The 1-based number of the put that is acknowledged but not applied, or 0 for none. */
-        private int losing;
+        private int lostPut;
 
         private int puts;
 
@@ -135,12 +135,12 @@ class WriterTest {
             if (!failures.isEmpty()) {
                 throw failures.remove();
             }
-            if (++puts == losing) {
+            if (++puts == lostPut) {
                 return Optional.ofNullable(entries.get(key));
             }
             Optional<ByteString> replaced = Optional.ofNullable(entries.put(key, value));
-            if (!committingFailures.isEmpty()) {
-                throw committingFailures.remove();
+            if (!failuresAfterCommit.isEmpty()) {
+                throw failuresAfterCommit.remove();
             }
             return replaced;
         }

@@ -52,11 +52,11 @@ import picocli.CommandLine;
  */
 class NodeProcessIT {
     /** Generous because sidecars have needed a minute to connect at a load average of 50. */
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static final List<String> NAMES = List.of("a", "b", "c");
     private static final int WRITERS = 64;
-    private static final String TOKEN = "of-the-node";
+    private static final String TOKEN = "node-token";
 
     private final long seed = System.nanoTime();
     private final List<URI> urls = Stream.generate(FreeUrls::next).limit(9).toList();
@@ -74,8 +74,8 @@ class NodeProcessIT {
     private Path directory;
 
     @BeforeEach
-    void issue() throws IOException {
-        TestCa ca = new TestCa("of the sidecar");
+    void issueCredentials() throws IOException {
+        TestCa ca = new TestCa("sidecar CA");
         TestCa.Issued issued = ca.issue("sidecar", "127.0.0.1");
         Files.writeString(directory.resolve("ca.pem"), ca.pem());
         Files.writeString(directory.resolve("certificate.pem"), issued.certificatePem());
@@ -90,12 +90,12 @@ class NodeProcessIT {
     }
 
     @Test
-    void shouldLoseNothingWhenNodesAndSidecarsAreKilledAndComeBack() throws Exception {
+    void shouldLoseNoWritesWhenNodesAndSidecarsRestart() throws Exception {
         for (String name : NAMES) {
             startSidecar(name);
         }
         NAMES.forEach(this::startNode);
-        await().atMost(LIMIT).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             for (String name : NAMES) {
                 assertThat(get(name, "/readyz").statusCode()).as(name).isEqualTo(200);
             }
@@ -105,18 +105,18 @@ class NodeProcessIT {
         }
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         WriteStats stats = new WriteStats();
-        WriteLoad load = new WriteLoad(WRITERS, this::leadingStore, stats, timer, seed);
+        WriteLoad load = new WriteLoad(WRITERS, this::leaderStore, stats, timer, seed);
         load.start();
 
-        bringBackANode();
-        bringBackTheLeadersSidecar(stats);
-        bringBackTheLeader(stats);
-        stopTheLeader(stats);
+        restartFollowerFromSnapshot();
+        restartLeaderSidecar(stats);
+        killAndRestartLeader(stats);
+        stopAndRestartLeader(stats);
 
         load.stop();
-        await().atMost(LIMIT).until(load::isDone);
+        await().atMost(TIMEOUT).until(load::isDone);
         timer.shutdownNow();
-        await().atMost(LIMIT).until(this::isLevel);
+        await().atMost(TIMEOUT).until(this::isConverged);
         List<Replica> replicas = replicas();
         assertThat(load.failures()).as("seed %d", seed).isEmpty();
         assertThat(stats.violations()).as("seed %d", seed).isEmpty();
@@ -125,15 +125,15 @@ class NodeProcessIT {
                 .as("seed %d", seed)
                 .isEmpty();
         assertThat(nodes.values())
-                .as("none gave up")
+                .as("node failures")
                 .allSatisfy(process -> assertThat(process.failure()).isEmpty());
-        await().atMost(LIMIT).untilAsserted(() -> assertToldAlike(replicas.get(0)));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertAllMembersServe(replicas.get(0)));
 
         List.copyOf(nodes.keySet()).forEach(name -> nodes.remove(name).close());
         NAMES.forEach(this::startNode);
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(replicas())
-                        .as("only the disks know it now")
+                        .as("state recovered from disk")
                         .extracting(Replica::digest)
                         .containsOnly(replicas.get(0).digest()));
     }
@@ -156,19 +156,19 @@ class NodeProcessIT {
 
         // Catch up from the log.
         startNode(follower);
-        await().atMost(LIMIT).until(this::isLevel);
+        await().atMost(TIMEOUT).until(this::isConverged);
         assertThat(node(follower).snapshotInstalls()).isZero();
 
         // Catch up from a snapshot.
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-        WriteLoad load = new WriteLoad(WRITERS, this::leadingStore, new WriteStats(), timer, seed);
+        WriteLoad load = new WriteLoad(WRITERS, this::leaderStore, new WriteStats(), timer, seed);
         load.start();
         String restarted = stopFollowerUntilItNeedsSnapshot();
         load.stop();
-        await().atMost(LIMIT).until(load::isDone);
+        await().atMost(TIMEOUT).until(load::isDone);
         timer.shutdownNow();
         startNode(restarted);
-        await().atMost(LIMIT).until(() -> isLevel() && node(restarted).snapshotInstalls() > 0);
+        await().atMost(TIMEOUT).until(() -> isConverged() && node(restarted).snapshotInstalls() > 0);
         assertThat(Replica.differences(replicas())).isEmpty();
     }
 
@@ -176,10 +176,10 @@ class NodeProcessIT {
         return nodes.values().stream().map(process -> process.node().replica()).toList();
     }
 
-    private void bringBackANode() {
-        NodeProcess back = startNode(stopFollowerUntilItNeedsSnapshot());
+    private void restartFollowerFromSnapshot() {
+        NodeProcess restarted = startNode(stopFollowerUntilItNeedsSnapshot());
 
-        await().atMost(LIMIT).until(() -> back.node().snapshotInstalls() > 0);
+        await().atMost(TIMEOUT).until(() -> restarted.node().snapshotInstalls() > 0);
     }
 
     /** Stops a follower, waits until the leader has compacted the entries it is missing, and returns its name. */
@@ -187,35 +187,35 @@ class NodeProcessIT {
         String leader = awaitLeader();
         String follower =
                 NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
-        NodeProcess away = nodes.remove(follower);
-        long appliedIndex = away.node().appliedIndex();
-        away.close();
+        NodeProcess stopped = nodes.remove(follower);
+        long appliedIndex = stopped.node().appliedIndex();
+        stopped.close();
         // MicroRaft retains a tenth of the snapshot interval in its log for lagging followers.
-        long forgotten = appliedIndex + KvNode.SNAPSHOT_EVERY / 5;
-        await().atMost(LIMIT)
+        long requiredSnapshotIndex = appliedIndex + KvNode.SNAPSHOT_EVERY / 5;
+        await().atMost(TIMEOUT)
                 .until(() -> leader().map(nodes::get)
-                        .filter(process -> process.node().snapshotIndex() > forgotten)
+                        .filter(process -> process.node().snapshotIndex() > requiredSnapshotIndex)
                         .isPresent());
         return follower;
     }
 
-    private void bringBackTheLeadersSidecar(WriteStats stats) throws Exception {
+    private void restartLeaderSidecar(WriteStats stats) throws Exception {
         String leader = awaitLeader();
         sidecars.remove(leader).close();
         awaitMoreWrites(stats);
         assertThat(get(leader, "/healthz").statusCode()).isEqualTo(200);
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(get(leader, "/readyz").body()).contains("not connected to the sidecar"));
 
         startSidecar(leader);
 
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(get(leader, "/readyz").statusCode()).isEqualTo(200));
     }
 
-    private void bringBackTheLeader(WriteStats stats) {
+    private void killAndRestartLeader(WriteStats stats) {
         String leader = awaitLeader();
         NodeProcess killed = nodes.remove(leader);
         // Close the Raft node first to prevent a leadership transfer.
@@ -228,8 +228,8 @@ class NodeProcessIT {
     }
 
     /** Stops the leader gracefully. Retries because the leadership transfer can time out on a loaded machine. */
-    private void stopTheLeader(WriteStats stats) {
-        await("a leader that steps down before it ends").atMost(LIMIT).until(() -> {
+    private void stopAndRestartLeader(WriteStats stats) {
+        await("leadership transfer on shutdown").atMost(TIMEOUT).until(() -> {
             String leader = awaitLeader();
             NodeProcess stopped = nodes.remove(leader);
             int term = stopped.node().term();
@@ -241,10 +241,10 @@ class NodeProcessIT {
     }
 
     private void awaitMoreWrites(WriteStats stats) {
-        long wanted = stats.acknowledgedCount() + 10 * WRITERS;
-        await().atMost(LIMIT)
+        long target = stats.acknowledgedCount() + 10 * WRITERS;
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(stats.acknowledgedCount()).as(this::state).isGreaterThan(wanted));
+                        assertThat(stats.acknowledgedCount()).as(this::state).isGreaterThan(target));
     }
 
     /** Returns the Raft state of each node, for failure messages. */
@@ -254,13 +254,13 @@ class NodeProcessIT {
             KvNode node = process.node();
             state.append(String.format(
                     "%n%s: %s, term %d, leader %s, applied %d",
-                    name, node.isLeader() ? "leads" : "follows", node.term(), node.leader(), node.appliedIndex()));
+                    name, node.isLeader() ? "leader" : "follower", node.term(), node.leader(), node.appliedIndex()));
         });
         return state.append(System.lineSeparator()).toString();
     }
 
     /** Asserts that every member serves the contents of {@code replica} over HTTP. */
-    private void assertToldAlike(Replica replica) throws Exception {
+    private void assertAllMembersServe(Replica replica) throws Exception {
         for (String name : NAMES) {
             JsonObject status = json(get(name, "/status"));
             assertThat(status.get("name").getAsString()).isEqualTo(name);
@@ -288,13 +288,13 @@ class NodeProcessIT {
         return Optional.ofNullable(nodes.get(name)).orElseThrow().node();
     }
 
-    private Optional<KvStore> leadingStore() {
+    private Optional<KvStore> leaderStore() {
         return leader().map(nodes::get).map(NodeProcess::node);
     }
 
     /** Waits for a leader, because a loaded machine can trigger an election at any time. */
     private String awaitLeader() {
-        return await().atMost(LIMIT).until(this::leader, Optional::isPresent).orElseThrow();
+        return await().atMost(TIMEOUT).until(this::leader, Optional::isPresent).orElseThrow();
     }
 
     private Optional<String> leader() {
@@ -304,7 +304,7 @@ class NodeProcessIT {
                 .map(Map.Entry::getKey);
     }
 
-    private boolean isLevel() {
+    private boolean isConverged() {
         return nodes.values().stream()
                         .map(process -> process.node().appliedIndex())
                         .distinct()
@@ -380,7 +380,7 @@ class NodeProcessIT {
         HttpRequest request = HttpRequest.newBuilder(kvUrl(name).resolve("/kv/" + key))
                 .PUT(BodyPublishers.ofString(value))
                 .build();
-        await().atMost(LIMIT)
+        await().atMost(TIMEOUT)
                 .until(() -> http.send(request, BodyHandlers.discarding()).statusCode() == 204);
     }
 

@@ -23,14 +23,14 @@ import picocli.CommandLine;
 /** Runs {@code verify-node} against the kvstore node. */
 @Tag("nodes")
 class NodeRulesIT {
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     /** Contains the verify-node output. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
     @Test
-    void shouldKeepEachRuleThatShows() throws Exception {
+    void shouldPassVerifyNode() throws Exception {
         List<URI> urls = Stream.generate(FreeUrls::next).limit(5).toList();
         String cluster = "a=" + urls.get(0) + ",b=" + urls.get(1) + ",c=" + urls.get(2);
         List<String> verifyNode = List.of(
@@ -46,13 +46,13 @@ class NodeRulesIT {
             try (NodeProcess node = new NodeProcess(options(cluster, urls), new StopSignal())) {
                 node.start();
 
-                await().atMost(LIMIT)
+                await().atMost(TIMEOUT)
                         .until(() -> node.failure().isPresent()
                                 || !verification.process().isAlive());
 
                 assertThat(node.failure()).map(FatalException::exitStatus).contains(NodeProcess.EXIT_REMOVED);
             }
-            assertThat(verification.process().waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
+            assertThat(verification.process().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
             assertThat(verification.output())
                     .contains(

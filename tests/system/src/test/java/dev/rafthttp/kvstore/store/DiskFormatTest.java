@@ -28,7 +28,7 @@ class DiskFormatTest {
     private final DiskFormat format = new DiskFormat(new ClusterId(1), models, OperationCodec.strings());
 
     @Test
-    void shouldGiveBackAnEqualEntryWhenItIsWrittenAndRead() throws IOException {
+    void shouldRoundTripLogEntry() throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             for (Object operation : List.of(random.text(), random.groupMembersUpdate(), "")) {
                 LogEntry entry = random.entry(operation);
@@ -38,7 +38,7 @@ class DiskFormatTest {
     }
 
     @Test
-    void shouldGiveBackAnEqualChunkWhenItIsWrittenAndRead() throws IOException {
+    void shouldRoundTripSnapshotChunk() throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             InstallSnapshotRequest install = (InstallSnapshotRequest) random.installSnapshot(true);
             SnapshotChunk chunk = Objects.requireNonNull(install.getSnapshotChunk());
@@ -48,7 +48,7 @@ class DiskFormatTest {
     }
 
     @Test
-    void shouldGiveBackAnEqualStateWhenItIsWrittenAndRead() throws IOException {
+    void shouldRoundTripPersistentState() throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             RaftTermPersistentState term = models.createRaftTermPersistentStateBuilder()
                     .setTerm(numbers.nextInt(Integer.MAX_VALUE))

@@ -34,7 +34,9 @@ class ApiClientsIT extends SidecarFixture {
 
     @BeforeEach
     void startSidecars() throws Exception {
-        assertThat(tools).as("the tools that .ci/install api-clients installs").isDirectory();
+        assertThat(tools)
+                .as("API tools directory (run .ci/install api-clients)")
+                .isDirectory();
         a();
         b(Optional.empty());
         awaitStreams();
@@ -57,7 +59,7 @@ class ApiClientsIT extends SidecarFixture {
     }
 
     /** Asserts that the messages sent by client.py or client.ts were delivered. */
-    private static void assertMessagesOfAClientCame(DataInputStream reader) throws Exception {
+    private static void assertClientMessagesDelivered(DataInputStream reader) throws Exception {
         Message heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setFrom(Sidecars.A.value())
@@ -76,7 +78,7 @@ class ApiClientsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldGiveSchemathesisNothingToFind() throws Exception {
+    void shouldPassSchemathesisChecks() throws Exception {
         drain(read());
 
         run(
@@ -100,7 +102,7 @@ class ApiClientsIT extends SidecarFixture {
         Thread thread = new Thread(() -> {
             try {
                 reader.transferTo(OutputStream.nullOutputStream());
-            } catch (IOException closedAtTheEnd) {
+            } catch (IOException ignored) {
                 // Expected when the fixture closes the reader.
             }
         });
@@ -109,7 +111,7 @@ class ApiClientsIT extends SidecarFixture {
     }
 
     @Test
-    void shouldServeTheClientThatOpenapiPythonClientMakes() throws Exception {
+    void shouldWorkWithGeneratedPythonClient() throws Exception {
         DataInputStream reader = read();
         Path generated = Files.createDirectories(folder.resolve("python"));
         run(
@@ -128,11 +130,11 @@ class ApiClientsIT extends SidecarFixture {
                 Map.of("PYTHONPATH", generated.toString(), "PYTHONDONTWRITEBYTECODE", "1"),
                 List.of(tool("python/bin/python"), client("client.py"), nodeA.toString(), nodeB.toString()));
 
-        assertMessagesOfAClientCame(reader);
+        assertClientMessagesDelivered(reader);
     }
 
     @Test
-    void shouldServeTheClientThatOpenapiTypescriptMakes() throws Exception {
+    void shouldWorkWithGeneratedTypeScriptClient() throws Exception {
         DataInputStream reader = read();
         Path generated = Files.createDirectories(folder.resolve("typescript"));
         Files.createSymbolicLink(generated.resolve("node_modules"), tools.resolve("node_modules"));
@@ -161,6 +163,6 @@ class ApiClientsIT extends SidecarFixture {
 
         run(generated, Map.of(), List.of("node", "client.js", nodeA.toString(), nodeB.toString()));
 
-        assertMessagesOfAClientCame(reader);
+        assertClientMessagesDelivered(reader);
     }
 }

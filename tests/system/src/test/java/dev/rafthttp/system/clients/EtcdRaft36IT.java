@@ -20,7 +20,8 @@ class EtcdRaft36IT {
     /** Starts new sidecars for each test so that messages from the previous test cannot leak in. */
     @ParameterizedTest
     @ValueSource(strings = {"TestRaftReplicatesWithoutGroups", "TestRaftRecoversDroppedMessagesAfterGroupStall"})
-    void shouldPass(String test, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
+    void shouldPassGoIntegrationTest(String test, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+            throws IOException {
         URI api1 = URI.create("unix:" + directory.resolve("1.sock"));
         URI api2 = URI.create("unix:" + directory.resolve("2.sock"));
         try (RaftMember one = new RaftMember("1", directory, api1);

@@ -35,10 +35,10 @@ class ExamplesIT extends SidecarFixture {
     private static final String CLASS_PATH = System.getProperty("java.class.path");
     private static final String BEATS = "3";
     /** Includes the compile time. */
-    private static final Duration PROGRAM_LIMIT = Duration.ofSeconds(180);
+    private static final Duration PROGRAM_TIMEOUT = Duration.ofSeconds(180);
 
     private static final String RESPONSE = "got MsgHeartbeatResp from b";
-    private static final int REMOVED = 3;
+    private static final int EXIT_REMOVED = 3;
 
     /** Contains the compiled examples. */
     @TempDir
@@ -66,10 +66,10 @@ class ExamplesIT extends SidecarFixture {
                 Path classes = programs.resolve("node-in-java");
                 if (!Files.exists(classes)) {
                     ToolProvider javac = ToolProvider.findFirst("javac").orElseThrow();
-                    StringWriter said = new StringWriter();
-                    PrintWriter out = new PrintWriter(said);
+                    StringWriter diagnostics = new StringWriter();
+                    PrintWriter out = new PrintWriter(diagnostics);
                     int status = javac.run(out, out, "-cp", CLASS_PATH, "-d", classes.toString(), source());
-                    assertThat(status).as(said::toString).isZero();
+                    assertThat(status).as(diagnostics::toString).isZero();
                 }
                 return classes;
             }
@@ -105,7 +105,7 @@ class ExamplesIT extends SidecarFixture {
     }
 
     @BeforeEach
-    void startTheOther() {
+    void startSidecarB() {
         bWithoutNode();
     }
 
@@ -150,60 +150,60 @@ class ExamplesIT extends SidecarFixture {
 
     private void awaitResponses(String name, long more) {
         long before = responses(name);
-        await().atMost(PROGRAM_LIMIT)
+        await().atMost(PROGRAM_TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(responses(name)).as(() -> read(output(name))).isGreaterThanOrEqualTo(before + more));
     }
 
-    private static void assertEnds(ChildProcess program, int status) {
-        assertThat(program.awaitExit(PROGRAM_LIMIT)).as(program::output).isEqualTo(status);
+    private static void assertExitStatus(ChildProcess program, int status) {
+        assertThat(program.awaitExit(PROGRAM_TIMEOUT)).as(program::output).isEqualTo(status);
     }
 
     @ParameterizedTest
     @EnumSource
-    void shouldBeatAndRespond(Example example) throws Exception {
-        start("responding", example.command(nodeB, Optional.empty()));
+    void shouldExchangeHeartbeats(Example example) throws Exception {
+        start("responder", example.command(nodeB, Optional.empty()));
         a();
 
-        ChildProcess beating = start("beating", example.command(nodeA, Optional.of(BEATS)));
+        ChildProcess sender = start("sender", example.command(nodeA, Optional.of(BEATS)));
 
-        assertEnds(beating, 0);
-        assertThat(read(output("beating"))).contains(RESPONSE, " heartbeat responses");
+        assertExitStatus(sender, 0);
+        assertThat(read(output("sender"))).contains(RESPONSE, " heartbeat responses");
     }
 
     @ParameterizedTest
     @EnumSource
-    void shouldComeBackWhenItsSidecarIsKilledAndStartedAgain(Example example) throws Exception {
-        start("responding", example.command(nodeB, Optional.empty()));
+    void shouldReconnectWhenSidecarRestarts(Example example) throws Exception {
+        start("responder", example.command(nodeB, Optional.empty()));
         ChildProcess killed = sidecar();
-        ChildProcess beating = start("beating", example.command(nodeA, Optional.empty()));
-        awaitResponses("beating", 1);
+        ChildProcess sender = start("sender", example.command(nodeA, Optional.empty()));
+        awaitResponses("sender", 1);
         // The example can only detect a restart after it has seen the first run ID.
-        await().atMost(PROGRAM_LIMIT)
-                .until(() -> read(output("beating")).lines().anyMatch(line -> line.startsWith("run ")));
+        await().atMost(PROGRAM_TIMEOUT)
+                .until(() -> read(output("sender")).lines().anyMatch(line -> line.startsWith("run ")));
 
         killed.close();
-        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("failed to send heartbeats: "));
+        await().atMost(PROGRAM_TIMEOUT).until(() -> read(output("sender")).contains("failed to send heartbeats: "));
         sidecar();
 
-        awaitResponses("beating", 3);
-        assertThat(beating.isAlive()).isTrue();
-        await().atMost(PROGRAM_LIMIT).until(() -> read(output("beating")).contains("sidecar restarted"));
+        awaitResponses("sender", 3);
+        assertThat(sender.isAlive()).isTrue();
+        await().atMost(PROGRAM_TIMEOUT).until(() -> read(output("sender")).contains("sidecar restarted"));
     }
 
     @ParameterizedTest
     @EnumSource
-    void shouldEndWithAStatusOfItsOwnWhenItsMemberIsRemoved(Example example) throws Exception {
-        start("responding", example.command(nodeB, Optional.empty()));
+    void shouldExitWithStatus3WhenMemberIsRemoved(Example example) throws Exception {
+        start("responder", example.command(nodeB, Optional.empty()));
         a();
-        ChildProcess beating = start("beating", example.command(nodeA, Optional.empty()));
-        awaitResponses("beating", 1);
+        ChildProcess sender = start("sender", example.command(nodeA, Optional.empty()));
+        awaitResponses("sender", 1);
 
         assertThat(ask("DELETE", nodeB.resolve("/v1/peers/a"), "application/json", new byte[0])
                         .statusCode())
                 .isEqualTo(204);
 
-        assertEnds(beating, REMOVED);
-        assertThat(read(output("beating"))).contains("removed: ");
+        assertExitStatus(sender, EXIT_REMOVED);
+        assertThat(read(output("sender"))).contains("removed: ");
     }
 }

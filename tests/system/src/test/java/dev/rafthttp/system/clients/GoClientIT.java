@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GoClientIT {
     @ParameterizedTest
     @ValueSource(strings = {"clients/go", "clients/go/etcdraft", "clients/go/etcdraft36", "examples/go-raft"})
-    void shouldPassItsTests(String module) throws Exception {
+    void shouldPassGoTests(String module) throws Exception {
 
         Toolchains.go(module, "test", "-vet=all", "-count=1", "./...").check();
     }

@@ -31,7 +31,7 @@ class GoRaftBehindProxiesIT {
     private final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void close() {
@@ -40,39 +40,39 @@ class GoRaftBehindProxiesIT {
     }
 
     @Test
-    void shouldElectAndKeepAcknowledgedWritesWhenTheLeaderIsKilled() throws Exception {
+    void shouldKeepAcknowledgedWritesWhenLeaderIsKilled() throws Exception {
         startMembers();
         RaftMember first = members.keySet().iterator().next();
-        String killed = await("a leader").atMost(RaftMember.PATIENCE).until(first::leader, id -> !id.equals("0"));
+        String killed = await("a leader").atMost(RaftMember.TIMEOUT).until(first::leader, id -> !id.equals("0"));
         List<RaftMember> survivors = members.keySet().stream()
                 .filter(member -> !member.id().equals(killed))
                 .toList();
 
         WriteLoad load = WriteLoad.start(survivors.stream().map(this::client).toList(), Duration.ofMillis(10));
         try (load) {
-            load.awaitMore(WRITES, RaftMember.PATIENCE);
+            load.awaitMore(WRITES, RaftMember.TIMEOUT);
             members.keySet().stream()
                     .filter(member -> !survivors.contains(member))
                     .forEach(RaftMember::close);
-            load.awaitMore(WRITES, RaftMember.PATIENCE);
+            load.awaitMore(WRITES, RaftMember.TIMEOUT);
         }
 
         for (RaftMember survivor : survivors) {
             assertThat(survivor.leader()).isNotEqualTo(killed);
             assertThat(acknowledged)
-                    .allSatisfy(number ->
-                            assertThat(survivor.get("GET", "/kv/" + number, "")).isEqualTo("value-" + number));
+                    .allSatisfy(number -> assertThat(survivor.requestUntilOk("GET", "/kv/" + number, ""))
+                            .isEqualTo("value-" + number));
         }
         System.out.printf(
-                "%d writes acknowledged and kept, %d refused, longest gap %d ms%n",
+                "%d writes acknowledged and verified, %d rejected, longest gap %d ms%n",
                 load.acknowledged(), load.refused(), load.longestGap().toMillis());
     }
 
     private void startMembers() throws Exception {
-        Path program = new GoRaftIT().build(folder);
+        Path program = new GoRaftIT().build(directory);
         for (String id : List.of("1", "2", "3")) {
-            RaftMember member = new RaftMember(id, folder);
-            members.put(member, new ReverseProxy(Program.NGINX, Configuration.DEFAULT, member.peers(), folder));
+            RaftMember member = new RaftMember(id, directory);
+            members.put(member, new ReverseProxy(Program.NGINX, Configuration.DEFAULT, member.peers(), directory));
         }
         String urls = members.entrySet().stream()
                 .map(each -> each.getKey().id() + "=" + each.getValue().url())
@@ -85,7 +85,8 @@ class GoRaftBehindProxiesIT {
 
     private WriteLoad.Client client(RaftMember member) {
         return number -> {
-            int status = member.ask("PUT", "/kv/" + number, "value-" + number).statusCode();
+            int status =
+                    member.request("PUT", "/kv/" + number, "value-" + number).statusCode();
             if (status != 200) {
                 throw new IOException(member + " responded with " + status);
             }

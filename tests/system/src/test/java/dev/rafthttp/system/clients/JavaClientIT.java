@@ -42,7 +42,7 @@ class JavaClientIT {
     private Path directory;
 
     @Test
-    void shouldDeliverSnapshotUnchangedWhenItExceedsSidecarHeap() {
+    void shouldDeliverSnapshotLargerThanSidecarHeap() {
         byte[] data = new byte[256 << 20];
         new Random(63).nextBytes(data);
         Message.Builder builder = Message.newBuilder()
@@ -61,19 +61,19 @@ class JavaClientIT {
                 ChildProcess sidecarB = sidecar(B);
                 SidecarClient a = client(A, raftA);
                 SidecarClient b = client(B, raftB)) {
-            await().atMost(RaftMember.PATIENCE).until(() -> a.isConnected() && b.isConnected() && a.isReachable(B));
+            await().atMost(RaftMember.TIMEOUT).until(() -> a.isConnected() && b.isConnected() && a.isReachable(B));
 
             a.send(snapshot);
 
-            await().atMost(RaftMember.PATIENCE).until(() -> !raftA.snapshots().isEmpty());
+            await().atMost(RaftMember.TIMEOUT).until(() -> !raftA.snapshots().isEmpty());
             // Send a second snapshot as a barrier: a duplicate report for the first would arrive before its report.
             a.send(builder.setTo(UNKNOWN.value()).clearSnapshot().build());
-            await().atMost(RaftMember.PATIENCE).until(() -> raftA.snapshots().size() > 1);
+            await().atMost(RaftMember.TIMEOUT).until(() -> raftA.snapshots().size() > 1);
             assertThat(raftA.snapshots())
                     .containsExactly(
                             new SnapshotReport(B, SnapshotStatus.FINISH),
                             new SnapshotReport(UNKNOWN, SnapshotStatus.FAILURE));
-            await().atMost(RaftMember.PATIENCE).until(() -> !raftB.processed().isEmpty());
+            await().atMost(RaftMember.TIMEOUT).until(() -> !raftB.processed().isEmpty());
             // Compare manually, because AssertJ would print 256 MiB on failure.
             boolean isUnchanged = raftB.processed().equals(List.of(snapshot));
             assertThat(isUnchanged).as("the snapshot is unchanged").isTrue();

@@ -38,7 +38,7 @@ class LargeSnapshotIT {
     }
 
     @Test
-    void shouldArriveUnchangedWhenGoClientSendsOneGibibyte() throws IOException {
+    void shouldTransfer1GibSnapshotWithGoClient() throws IOException {
         Path program = directory.resolve("node").toAbsolutePath();
         Toolchains.go("clients/go/etcdraft", "build", "-o", program, NODES.resolve("node.go"))
                 .check();
@@ -47,7 +47,7 @@ class LargeSnapshotIT {
     }
 
     @Test
-    void shouldArriveUnchangedWhenPythonClientSends256Mebibytes() throws IOException {
+    void shouldTransfer256MibSnapshotWithPythonClient() throws IOException {
         transfer(
                 256,
                 (sidecar, member, mib) -> Command.of("python3", "-B", NODES.resolve("node.py"), sidecar, member, mib)
@@ -67,14 +67,14 @@ class LargeSnapshotIT {
             await().atMost(TRANSFER_TIMEOUT)
                     .until(() -> !lines(sender, "report ").isEmpty());
             assertThat(lines(sender, "report ")).as(sender::output).containsExactly("true");
-            await().atMost(RaftMember.PATIENCE)
+            await().atMost(RaftMember.TIMEOUT)
                     .until(() -> !lines(receiver, "received ").isEmpty());
             assertThat(lines(receiver, "received ")).isEqualTo(lines(sender, "sent "));
 
             // Restart the sidecar. If the snapshot were still pending, the client would report it a second time.
             one.killSidecar();
             one.startSidecar("--peer=2=" + two.peers());
-            await().atMost(RaftMember.PATIENCE)
+            await().atMost(RaftMember.TIMEOUT)
                     .until(() -> sender.output().matches("(?s).*report true.*connected to the sidecar.*"));
             assertThat(lines(sender, "report ")).containsExactly("true");
         }

@@ -29,30 +29,30 @@ import org.junit.jupiter.api.function.Executable;
 /** A member of an example key-value store, consisting of a node process and a sidecar process. */
 final class RaftMember implements AutoCloseable {
     /** Generous because a loaded machine can slow a one-second operation to a minute. */
-    static final Duration PATIENCE = Duration.ofMinutes(3);
+    static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private static final String HEAP = "-Xmx128m";
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private final String id;
-    private final URI toNode;
-    private final URI keys = FreeUrls.next();
-    private final Path folder;
+    private final URI sidecarUrl;
+    private final URI kvUrl = FreeUrls.next();
+    private final Path directory;
     private URI peers = FreeUrls.next();
     private @Nullable ChildProcess sidecar;
     private @Nullable ChildProcess node;
 
-    /** Creates a member that stores its data and logs in a subdirectory of {@code folder}. */
-    RaftMember(String id, Path folder) throws IOException {
-        this(id, folder, FreeUrls.next());
+    /** Creates a member that stores its data and logs in a subdirectory of {@code directory}. */
+    RaftMember(String id, Path directory) throws IOException {
+        this(id, directory, FreeUrls.next());
     }
 
-    /** Creates a member whose node connects to the sidecar at {@code toNode}. */
-    RaftMember(String id, Path folder, URI toNode) throws IOException {
-        this.toNode = toNode;
+    /** Creates a member whose node connects to the sidecar at {@code sidecarUrl}. */
+    RaftMember(String id, Path directory, URI sidecarUrl) throws IOException {
+        this.sidecarUrl = sidecarUrl;
         this.id = id;
-        this.folder = Files.createDirectories(folder.resolve(id));
+        this.directory = Files.createDirectories(directory.resolve(id));
     }
 
     String id() {
@@ -69,67 +69,67 @@ final class RaftMember implements AutoCloseable {
         peers = url;
     }
 
-    void startSidecar(String... more) {
-        startSidecar(rafthttp(sidecarArguments(peers, more)));
+    void startSidecar(String... extraArgs) {
+        startSidecar(rafthttp(sidecarArguments(peers, extraArgs)));
     }
 
     /** Starts the sidecar with the C2 compiler, whose intrinsics speed up the checksums of large snapshots. */
-    void startOptimizedSidecar(String... more) {
-        startSidecar(Jvm.rafthttp(List.of(HEAP, "-XX:TieredStopAtLevel=4"), sidecarArguments(peers, more)));
+    void startOptimizedSidecar(String... extraArgs) {
+        startSidecar(Jvm.rafthttp(List.of(HEAP, "-XX:TieredStopAtLevel=4"), sidecarArguments(peers, extraArgs)));
     }
 
     /** Starts the sidecar with the given advertised peer URL, such as that of a proxy. */
-    void startSidecar(URI announced) {
-        startSidecar(rafthttp(sidecarArguments(announced)));
+    void startSidecar(URI advertised) {
+        startSidecar(rafthttp(sidecarArguments(advertised)));
     }
 
     /** Starts the sidecar in a network namespace. The node must connect over a Unix socket. */
-    void startSidecar(Loopback network, String... more) {
+    void startSidecar(Loopback network, String... extraArgs) {
         startSidecar(Command.of(
-                network.command(rafthttp(sidecarArguments(peers, more)).words())));
+                network.command(rafthttp(sidecarArguments(peers, extraArgs)).words())));
     }
 
     /** Starts the sidecar from a different build, using the same directories. */
-    void startSidecar(Path launcher, String... more) {
+    void startSidecar(Path launcher, String... extraArgs) {
         List<String> command = new ArrayList<>(List.of(launcher.toString()));
-        command.addAll(sidecarArguments(peers, more));
-        startSidecar(Command.of(command).env("JAVA_OPTS", HEAP).env("XDG_CACHE_HOME", folder.resolve("cache")));
+        command.addAll(sidecarArguments(peers, extraArgs));
+        startSidecar(Command.of(command).env("JAVA_OPTS", HEAP).env("XDG_CACHE_HOME", directory.resolve("cache")));
     }
 
     private void startSidecar(Command command) {
-        sidecar = command.start(folder.resolve("sidecar.log"));
+        sidecar = command.start(directory.resolve("sidecar.log"));
     }
 
     private static Command rafthttp(List<String> arguments) {
         return Jvm.rafthttp(List.of(HEAP), arguments);
     }
 
-    private List<String> sidecarArguments(URI announced, String... more) {
+    private List<String> sidecarArguments(URI advertised, String... extraArgs) {
         List<String> arguments = new ArrayList<>(List.of(
                 "sidecar",
                 "--member-id=" + id,
                 "--cluster-id=1",
-                "--peer=" + id + "=" + announced,
+                "--peer=" + id + "=" + advertised,
                 "--listen-peer-urls=" + peers,
-                "--listen-node=" + toNode,
-                "--snapshot-dir=" + folder.resolve("snapshots"),
-                "--state-dir=" + folder.resolve("state")));
-        arguments.addAll(List.of(more));
+                "--listen-node=" + sidecarUrl,
+                "--snapshot-dir=" + directory.resolve("snapshots"),
+                "--state-dir=" + directory.resolve("state")));
+        arguments.addAll(List.of(extraArgs));
         return arguments;
     }
 
     /** Returns a curl command that calls the sidecar API over its Unix socket. */
     Command curl(String path, String... options) {
-        List<String> command =
-                new ArrayList<>(List.of("curl", "-sSf", "--unix-socket", toNode.getPath(), "http://localhost" + path));
+        List<String> command = new ArrayList<>(
+                List.of("curl", "-sSf", "--unix-socket", sidecarUrl.getPath(), "http://localhost" + path));
         command.addAll(List.of(options));
         return Command.of(command);
     }
 
     /** Fetches JSON from the sidecar API over its Unix socket, retrying until the sidecar has started. */
-    JsonObject askSidecar(String path) {
-        Command.Result response = await("GET " + path + " at the sidecar whose log is in " + folder)
-                .atMost(PATIENCE)
+    JsonObject sidecarJson(String path) {
+        Command.Result response = await("GET " + path + " on sidecar (logs in " + directory + ")")
+                .atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .until(() -> curl(path).run(), result -> result.status() == 0);
         return JsonParser.parseString(response.stdout()).getAsJsonObject();
@@ -141,16 +141,16 @@ final class RaftMember implements AutoCloseable {
                 "verify-node",
                 "--member-id=" + id,
                 "--cluster-id=1",
-                "--listen-node=" + toNode,
+                "--listen-node=" + sidecarUrl,
                 "--timeout=30s",
                 "--entries=1200"));
         members.forEach(member -> options.add("--peer=" + member.id + "=" + member.peers));
-        sidecar = rafthttp(options).start(folder.resolve("verify-node.log"));
+        sidecar = rafthttp(options).start(directory.resolve("verify-node.log"));
     }
 
     /** Waits for {@code verify-node} to exit and returns its output. */
     String awaitVerification() throws IOException, InterruptedException {
-        Objects.requireNonNull(sidecar).awaitExit(PATIENCE.multipliedBy(2));
+        Objects.requireNonNull(sidecar).awaitExit(TIMEOUT.multipliedBy(2));
         return sidecar.output();
     }
 
@@ -161,24 +161,24 @@ final class RaftMember implements AutoCloseable {
     }
 
     /** Starts the node. {@code members} is a comma-separated list of {@code ID=URL} pairs. */
-    void startNode(Path program, String members, String... more) throws IOException {
+    void startNode(Path program, String members, String... extraArgs) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 program.toString(),
                 "--id=" + id,
                 "--cluster=1",
-                "--node=" + toNode,
+                "--node=" + sidecarUrl,
                 "--members=" + members,
-                "--data=" + folder.resolve("data"),
-                "--listen=" + keys.getAuthority()));
-        command.addAll(List.of(more));
-        node = Command.of(command).start(folder.resolve("node.log"));
+                "--data=" + directory.resolve("data"),
+                "--listen=" + kvUrl.getAuthority()));
+        command.addAll(List.of(extraArgs));
+        node = Command.of(command).start(directory.resolve("node.log"));
     }
 
     /** Sends SIGTERM to both processes at the same time, and returns their exit statuses. */
     List<Integer> terminate() {
         List<ChildProcess> both = List.of(Objects.requireNonNull(sidecar), Objects.requireNonNull(node));
         both.forEach(each -> each.process().destroy());
-        return both.stream().map(each -> each.awaitExit(PATIENCE)).toList();
+        return both.stream().map(each -> each.awaitExit(TIMEOUT)).toList();
     }
 
     /** Suspends the node process while {@code action} runs, simulating a loaded machine. */
@@ -193,8 +193,8 @@ final class RaftMember implements AutoCloseable {
 
     /** Opens a connection to the store's API. */
     Socket connect() throws IOException {
-        Socket socket = new Socket(keys.getHost(), keys.getPort());
-        socket.setSoTimeout(Math.toIntExact(PATIENCE.toMillis()));
+        Socket socket = new Socket(kvUrl.getHost(), kvUrl.getPort());
+        socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
         return socket;
     }
 
@@ -205,12 +205,12 @@ final class RaftMember implements AutoCloseable {
     }
 
     /** Waits for the node to exit and returns its exit status. */
-    int awaitEnd() throws InterruptedException {
-        return Objects.requireNonNull(node).awaitExit(PATIENCE);
+    int awaitNodeExit() throws InterruptedException {
+        return Objects.requireNonNull(node).awaitExit(TIMEOUT);
     }
 
-    HttpResponse<String> ask(String method, String path, String body) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(keys.resolve(path))
+    HttpResponse<String> request(String method, String path, String body) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(kvUrl.resolve(path))
                 .method(method, BodyPublishers.ofString(body))
                 .timeout(Duration.ofSeconds(10))
                 .build();
@@ -218,16 +218,16 @@ final class RaftMember implements AutoCloseable {
     }
 
     /** Retries an idempotent request until it returns 200, since there may be no leader. Returns the body. */
-    String get(String method, String path, String body) {
-        return await(method + " " + path + " at the member whose logs are in " + folder)
-                .atMost(PATIENCE)
+    String requestUntilOk(String method, String path, String body) {
+        return await(method + " " + path + " on member (logs in " + directory + ")")
+                .atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
-                .until(() -> ask(method, path, body), response -> response.statusCode() == 200)
+                .until(() -> request(method, path, body), response -> response.statusCode() == 200)
                 .body();
     }
 
     JsonObject status() {
-        return JsonParser.parseString(get("GET", "/status", "")).getAsJsonObject();
+        return JsonParser.parseString(requestUntilOk("GET", "/status", "")).getAsJsonObject();
     }
 
     long applied() {
@@ -247,6 +247,6 @@ final class RaftMember implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "member " + id + " at " + keys;
+        return "member " + id + " at " + kvUrl;
     }
 }

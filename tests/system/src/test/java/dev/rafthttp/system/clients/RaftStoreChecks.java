@@ -29,15 +29,15 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(Lifecycle.PER_CLASS)
 abstract class RaftStoreChecks {
     /** The stores take a snapshot every 1,000 entries. */
-    private static final int MORE_THAN_A_LEADER_KEEPS = 1_200;
+    private static final int WRITES_TO_FORCE_SNAPSHOT = 1_200;
 
-    private static final int REMOVED = 3;
+    private static final int EXIT_REMOVED = 3;
 
     private Path program;
 
     /** Contains the member logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     private final List<RaftMember> members = new ArrayList<>();
 
@@ -61,9 +61,9 @@ abstract class RaftStoreChecks {
     }
 
     @Test
-    void shouldReplicateThroughSidecarsWhateverHappensToItsMembers() throws Exception {
+    void shouldReplicateAcrossFailuresAndMembershipChanges() throws Exception {
         for (String id : List.of("1", "2", "3")) {
-            members.add(new RaftMember(id, folder));
+            members.add(new RaftMember(id, directory));
         }
         String all = urls();
         for (RaftMember member : members) {
@@ -71,32 +71,32 @@ abstract class RaftStoreChecks {
             member.startNode(program, all);
         }
         RaftMember follower = follower();
-        follower.get("PUT", "/kv/proposed", "by a follower");
+        follower.requestUntilOk("PUT", "/kv/proposed", "by a follower");
         for (RaftMember member : members) {
-            assertThat(member.get("GET", "/kv/proposed", "")).isEqualTo("by a follower");
+            assertThat(member.requestUntilOk("GET", "/kv/proposed", "")).isEqualTo("by a follower");
         }
 
         // Retry, because the leader aborts the transfer if the follower stalls for an election timeout.
-        await("leadership of " + follower).atMost(RaftMember.PATIENCE).until(() -> {
-            follower.get("PUT", "/leader/" + follower.id(), "");
+        await("leadership of " + follower).atMost(RaftMember.TIMEOUT).until(() -> {
+            follower.requestUntilOk("PUT", "/leader/" + follower.id(), "");
             return follower.leader().equals(follower.id());
         });
 
         catchUpBySnapshot();
-        replaceTheLeadersSidecar();
-        addAndRemoveAMember();
+        restartLeaderSidecar();
+        addAndRemoveMember();
     }
 
     @Test
-    void shouldKeepEachRuleForANodeBehindASidecar() throws Exception {
+    void shouldPassVerifyNode() throws Exception {
         for (String id : List.of("1", "2", "3")) {
-            members.add(new RaftMember(id, folder));
+            members.add(new RaftMember(id, directory));
         }
-        RaftMember tried = members.get(0);
-        tried.startVerification(members);
-        tried.startNode(program, urls());
+        RaftMember member = members.get(0);
+        member.startVerification(members);
+        member.startNode(program, urls());
 
-        String report = tried.awaitVerification();
+        String report = member.awaitVerification();
 
         System.out.println(report);
         assertThat(report)
@@ -106,58 +106,58 @@ abstract class RaftStoreChecks {
                         "passed    peers",
                         "passed    removal",
                         verificationSummary());
-        assertThat(tried.awaitEnd()).isEqualTo(REMOVED);
+        assertThat(member.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
     }
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void shouldLoseNoAcknowledgedWriteWhenEachLeaderIsSignalledTogetherWithItsSidecar() throws Exception {
+    void shouldKeepAcknowledgedWritesDuringRollingRestart() throws Exception {
         for (String id : List.of("1", "2", "3")) {
-            members.add(new RaftMember(id, folder));
+            members.add(new RaftMember(id, directory));
         }
         for (RaftMember member : members) {
             member.startSidecar();
             member.startNode(program, urls());
         }
-        members.forEach(member -> member.get("PUT", "/kv/started", ""));
+        members.forEach(member -> member.requestUntilOk("PUT", "/kv/started", ""));
 
         Writers writers = new Writers(members);
         try (writers) {
             for (RaftMember member : members) {
                 // Test the worst case: each member is the leader when it is restarted.
-                await("leadership of " + member).atMost(RaftMember.PATIENCE).until(() -> {
-                    member.get("PUT", "/leader/" + member.id(), "");
+                await("leadership of " + member).atMost(RaftMember.TIMEOUT).until(() -> {
+                    member.requestUntilOk("PUT", "/leader/" + member.id(), "");
                     return member.leader().equals(member.id());
                 });
                 writers.awaitProgress();
                 assertThat(member.terminate()).containsExactly(0, 0);
-                assertThat(Files.readString(folder.resolve(member.id()).resolve("node.log")))
+                assertThat(Files.readString(directory.resolve(member.id()).resolve("node.log")))
                         .contains("MsgTimeoutNow");
                 writers.awaitProgress();
                 member.startSidecar();
                 member.startNode(program, urls());
-                member.get("PUT", "/kv/restarted", "");
+                member.requestUntilOk("PUT", "/kv/restarted", "");
             }
         }
 
         System.out.println("rolling restart of " + program.getFileName() + ": " + writers);
         for (RaftMember member : members) {
-            JsonObject keys =
-                    JsonParser.parseString(member.get("GET", "/kv/", "")).getAsJsonObject();
+            JsonObject keys = JsonParser.parseString(member.requestUntilOk("GET", "/kv/", ""))
+                    .getAsJsonObject();
             assertThat(writers.acknowledged()).allMatch(keys::has);
         }
     }
 
     @Test
-    void shouldNeitherElectNorFailAWriteWhenTheSidecarOfAFollowerRestarts() throws Exception {
+    void shouldKeepLeaderAndAcceptWritesWhenFollowerSidecarRestarts() throws Exception {
         for (String id : List.of("1", "2", "3")) {
-            members.add(new RaftMember(id, folder));
+            members.add(new RaftMember(id, directory));
         }
         for (RaftMember member : members) {
             member.startSidecar();
             member.startNode(program, urls());
         }
-        members.forEach(member -> member.get("PUT", "/kv/started", ""));
+        members.forEach(member -> member.requestUntilOk("PUT", "/kv/started", ""));
         RaftMember follower = follower();
         RaftMember leader = leader();
         long term = leader.status().get("term").getAsLong();
@@ -169,18 +169,18 @@ abstract class RaftStoreChecks {
             writers.awaitProgress();
             follower.startSidecar();
             long applied = leader.applied();
-            await("the log of " + follower).atMost(RaftMember.PATIENCE).until(() -> follower.applied() >= applied);
+            await("catch-up of " + follower).atMost(RaftMember.TIMEOUT).until(() -> follower.applied() >= applied);
             writers.awaitProgress();
         }
 
-        System.out.println("restart of a follower's sidecar beside " + program.getFileName() + ": " + writers);
+        System.out.println("follower sidecar restart with " + program.getFileName() + ": " + writers);
         assertThat(writers.failed()).isZero();
         assertThat(members).allMatch(member -> member.status().get("term").getAsLong() == term);
     }
 
     @Test
-    void shouldServeEveryConnectionWhenSeveralArriveAtOnce() throws Throwable {
-        RaftMember member = new RaftMember("1", folder);
+    void shouldServeSimultaneousConnections() throws Throwable {
+        RaftMember member = new RaftMember("1", directory);
         members.add(member);
         member.startSidecar();
         member.startNode(program, urls());
@@ -210,44 +210,44 @@ abstract class RaftStoreChecks {
     }
 
     private void catchUpBySnapshot() throws IOException {
-        RaftMember away = follower();
-        RaftMember other = other(away);
-        away.killNode();
-        IntStream.range(0, MORE_THAN_A_LEADER_KEEPS)
+        RaftMember stopped = follower();
+        RaftMember other = other(stopped);
+        stopped.killNode();
+        IntStream.range(0, WRITES_TO_FORCE_SNAPSHOT)
                 .parallel()
-                .forEach(i -> other.get("PUT", "/kv/key-" + i, "value-" + i));
+                .forEach(i -> other.requestUntilOk("PUT", "/kv/key-" + i, "value-" + i));
         long applied = other.applied();
 
-        away.startNode(program, urls());
+        stopped.startNode(program, urls());
 
-        await("the log of " + away).atMost(RaftMember.PATIENCE).until(() -> away.applied() >= applied);
-        assertThat(away.get("GET", "/kv/key-0", "")).isEqualTo("value-0");
-        assertThat(Files.readString(folder.resolve(away.id()).resolve("node.log")))
+        await("catch-up of " + stopped).atMost(RaftMember.TIMEOUT).until(() -> stopped.applied() >= applied);
+        assertThat(stopped.requestUntilOk("GET", "/kv/key-0", "")).isEqualTo("value-0");
+        assertThat(Files.readString(directory.resolve(stopped.id()).resolve("node.log")))
                 .contains("restored snapshot");
     }
 
-    private void replaceTheLeadersSidecar() throws IOException {
+    private void restartLeaderSidecar() throws IOException {
         RaftMember leader = leader();
         leader.killSidecar();
-        other(leader).get("PUT", "/kv/without", "the old leader");
+        other(leader).requestUntilOk("PUT", "/kv/without", "the old leader");
 
         leader.startSidecar();
 
-        assertThat(leader.get("GET", "/kv/without", "")).isEqualTo("the old leader");
+        assertThat(leader.requestUntilOk("GET", "/kv/without", "")).isEqualTo("the old leader");
     }
 
-    private void addAndRemoveAMember() throws Exception {
-        RaftMember added = new RaftMember("4", folder);
-        members.get(0).get("PUT", "/members/4", added.peers().toString());
+    private void addAndRemoveMember() throws Exception {
+        RaftMember added = new RaftMember("4", directory);
+        members.get(0).requestUntilOk("PUT", "/members/4", added.peers().toString());
         members.add(added);
         added.startSidecar();
         added.startNode(program, urls(), "--join");
-        assertThat(added.get("GET", "/kv/without", "")).isEqualTo("the old leader");
+        assertThat(added.requestUntilOk("GET", "/kv/without", "")).isEqualTo("the old leader");
 
-        members.get(0).get("DELETE", "/members/4", "");
+        members.get(0).requestUntilOk("DELETE", "/members/4", "");
 
-        assertThat(added.awaitEnd()).isEqualTo(REMOVED);
-        assertThat(members.get(0).get("GET", "/kv/without", "")).isEqualTo("the old leader");
+        assertThat(added.awaitNodeExit()).isEqualTo(EXIT_REMOVED);
+        assertThat(members.get(0).requestUntilOk("GET", "/kv/without", "")).isEqualTo("the old leader");
     }
 
     private String urls() {
@@ -262,7 +262,7 @@ abstract class RaftStoreChecks {
 
     private RaftMember follower() {
         String leader = await("a leader")
-                .atMost(RaftMember.PATIENCE)
+                .atMost(RaftMember.TIMEOUT)
                 .until(() -> members.get(0).leader(), id -> !id.equals("0"));
         return members.stream()
                 .filter(member -> !member.id().equals(leader))

@@ -75,9 +75,9 @@ class RollingUpgradeIT {
     }
 
     @Test
-    void shouldLoseNoWriteAndNoStateWhenTheMembersAreUpgradedOneAtATime() throws IOException {
+    void shouldKeepWritesAndStateDuringRollingUpgrade() throws IOException {
         Path baseline = Path.of(Objects.requireNonNull(
-                System.getProperty("upgrade.baseline"), "upgrade.baseline is not set: .ci/run full upgrade sets it"));
+                System.getProperty("upgrade.baseline"), "upgrade.baseline is not set; run .ci/run full upgrade"));
         Path oldNode = build(baseline.resolve("examples/go-raft").toString(), "old-node");
         Path newNode = build("examples/go-raft", "new-node");
         new Random(1).nextBytes(snapshotData);
@@ -121,16 +121,16 @@ class RollingUpgradeIT {
         limitSnapshots(snapshotSender, SNAPSHOT_RATE);
         sendSnapshot(snapshotSender, member, IN_FLIGHT_INDEX);
         eventually("the first part of the snapshot").until(() -> storedBytes(snapshotSender) > 0);
-        load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
-        JsonObject peers = member.askSidecar("/v1/peers");
+        load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
+        JsonObject peers = member.sidecarJson("/v1/peers");
 
         assertThat(member.terminate()).containsExactly(0, 0);
         long beforeRestart = storedBytes(snapshotSender);
-        load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
+        load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
         member.startSidecar(SIDECAR_OPTIONS);
 
         // The options list no peers and the node is not running, so the peers must come from the state directory.
-        assertThat(member.askSidecar("/v1/peers")).isEqualTo(peers);
+        assertThat(member.sidecarJson("/v1/peers")).isEqualTo(peers);
         assertThat(snapshotAt(member, STORED_INDEX)).hasBinaryContent(snapshotData);
         startNode(member, newNode);
         eventually("the resumed snapshot").until(() -> storedBytes(snapshotSender) > beforeRestart);
@@ -145,7 +145,7 @@ class RollingUpgradeIT {
         assertThat(snapshotAt(member, IN_FLIGHT_INDEX)).hasBinaryContent(snapshotData);
 
         awaitCompressedCluster();
-        load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
+        load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
         System.out.printf(
                 "member %s upgraded: peers and stored snapshot read; upload resumed after %d bytes%n",
                 member.id(), beforeRestart);
@@ -165,8 +165,8 @@ class RollingUpgradeIT {
 
     private WriteLoad.Client client(RaftMember member) {
         return number -> {
-            int status =
-                    member.ask("PUT", "/kv/key-" + number, "value-" + number).statusCode();
+            int status = member.request("PUT", "/kv/key-" + number, "value-" + number)
+                    .statusCode();
             if (status != 200) {
                 throw new IOException("status " + status);
             }
@@ -175,7 +175,7 @@ class RollingUpgradeIT {
     }
 
     private static Map<String, String> keys(RaftMember member) {
-        return new Gson().fromJson(member.get("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
+        return new Gson().fromJson(member.requestUntilOk("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
     }
 
     /** Waits until every group has a leader and all streams are attached and compressed. */
@@ -229,7 +229,7 @@ class RollingUpgradeIT {
 
     private static void awaitSnapshot(RaftMember member, int index) {
         eventually("snapshot " + snapshotId(index) + " at " + member)
-                .until(() -> objects(member.askSidecar("/v1/snapshots"), "snapshots")
+                .until(() -> objects(member.sidecarJson("/v1/snapshots"), "snapshots")
                         .anyMatch(snapshot -> snapshot.get("id").getAsString().equals(snapshotId(index))));
     }
 
@@ -254,7 +254,7 @@ class RollingUpgradeIT {
     }
 
     private static Stream<JsonObject> peers(RaftMember member) {
-        return objects(member.askSidecar("/v1/status"), "peers");
+        return objects(member.sidecarJson("/v1/status"), "peers");
     }
 
     private static Stream<JsonObject> objects(JsonObject parent, String name) {
@@ -263,7 +263,7 @@ class RollingUpgradeIT {
                 .map(JsonElement::getAsJsonObject);
     }
 
-    private static ConditionFactory eventually(String what) {
-        return await(what).atMost(RaftMember.PATIENCE).pollInterval(Duration.ofMillis(250));
+    private static ConditionFactory eventually(String description) {
+        return await(description).atMost(RaftMember.TIMEOUT).pollInterval(Duration.ofMillis(250));
     }
 }

@@ -39,7 +39,7 @@ class RustClientIT {
 
     /** Contains the sidecar logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     private final List<ChildProcess> sidecars = new ArrayList<>();
 
@@ -49,11 +49,11 @@ class RustClientIT {
     }
 
     @Test
-    void shouldPassItsTests() throws Exception {
-        PeerTls tls = new TestCa("ca").mutual(folder, "node", "127.0.0.1");
-        Path token = Files.writeString(folder.resolve("token"), "secret\n");
-        Path socket = folder.resolve("socket").toAbsolutePath();
-        Path sources = Files.createDirectory(folder.resolve("sources"));
+    void shouldPassCargoTests() throws Exception {
+        PeerTls tls = new TestCa("ca").mutual(directory, "node", "127.0.0.1");
+        Path token = Files.writeString(directory.resolve("token"), "secret\n");
+        Path socket = directory.resolve("socket").toAbsolutePath();
+        Path sources = Files.createDirectory(directory.resolve("sources"));
 
         start(
                 "1",
@@ -66,7 +66,7 @@ class RustClientIT {
         HttpClient client = HttpClient.newBuilder()
                 .sslContext(TlsMaterial.load(tls).newContext())
                 .build();
-        Toolchains.cargo(CRATE, folder.resolve("target"), "test", "--", "--include-ignored")
+        Toolchains.cargo(CRATE, directory.resolve("target"), "test", "--", "--include-ignored")
                 .env("SIDECAR_1", node)
                 .env("SIDECAR_2", "unix:" + socket)
                 .env("SNAPSHOT_SOURCE_DIR", sources)
@@ -75,27 +75,27 @@ class RustClientIT {
                 .check();
 
         await("messages on every lane")
-                .atMost(RaftMember.PATIENCE)
+                .atMost(RaftMember.TIMEOUT)
                 .until(() ->
                         lanes(client).allMatch(lane -> lane.get("delivered").getAsLong() > 0));
     }
 
-    private void start(String member, String... more) throws IOException {
-        Path own = Files.createDirectory(folder.resolve(member));
+    private void start(String member, String... extraArgs) throws IOException {
+        Path memberDirectory = Files.createDirectory(directory.resolve(member));
         List<String> options = Stream.of(
                         Stream.of(
                                 "sidecar",
                                 "--member-id=" + member,
                                 "--cluster-id=1",
-                                "--snapshot-dir=" + own.resolve("snapshots"),
-                                "--state-dir=" + own.resolve("state")),
+                                "--snapshot-dir=" + memberDirectory.resolve("snapshots"),
+                                "--state-dir=" + memberDirectory.resolve("state")),
                         peers.stream(),
-                        Stream.of(more))
+                        Stream.of(extraArgs))
                 .flatMap(each -> each)
                 .toList();
         // Only C2 has intrinsics for AES-GCM and SHA-256.
         sidecars.add(Jvm.rafthttp(List.of("-Xmx128m", "-XX:TieredStopAtLevel=4"), options)
-                .start(own.resolve("sidecar.log")));
+                .start(memberDirectory.resolve("sidecar.log")));
     }
 
     /** Returns the status of each lane from member 1 to member 2. */

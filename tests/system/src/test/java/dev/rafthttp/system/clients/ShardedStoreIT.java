@@ -52,7 +52,7 @@ class ShardedStoreIT {
 
     /** Contains the member logs. Kept if the test fails. */
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     private final List<RaftMember> members = new ArrayList<>();
     private Loopback network;
@@ -60,14 +60,14 @@ class ShardedStoreIT {
 
     @BeforeEach
     void prepare() throws IOException {
-        program = folder.resolve("sharded").toAbsolutePath();
+        program = directory.resolve("sharded").toAbsolutePath();
         Toolchains.go("examples/go-raft", "build", "-o", program, "./sharded").check();
         network = new Loopback();
         for (String id : List.of("a", "b", "c")) {
             members.add(new RaftMember(
                     id,
-                    folder,
-                    URI.create("unix:" + folder.resolve(id + ".sock").toAbsolutePath())));
+                    directory,
+                    URI.create("unix:" + directory.resolve(id + ".sock").toAbsolutePath())));
         }
     }
 
@@ -78,7 +78,7 @@ class ShardedStoreIT {
     }
 
     @Test
-    void shouldKeepAllLeadersWithFewBytesWhenTheGroupsAreIdle() throws IOException {
+    void shouldKeepLeadersWithLowTrafficWhenGroupsAreIdle() throws IOException {
         for (RaftMember member : members) {
             // The election timeout exceeds any pause on a loaded machine, but is much shorter than the test.
             start(member, "30s");
@@ -90,16 +90,16 @@ class ShardedStoreIT {
         long start = System.nanoTime();
 
         await().during(IDLE)
-                .atMost(IDLE.plus(RaftMember.PATIENCE))
+                .atMost(IDLE.plus(RaftMember.TIMEOUT))
                 .pollInterval(Duration.ofSeconds(5))
                 .failFast(() -> assertThat(elections()).as("elections").isEqualTo(elections))
-                .until(this::haveAllGroupsALeader);
+                .until(this::allGroupsHaveLeader);
 
         double seconds = (System.nanoTime() - start) / 1e9;
         double bytes = (network.ipBytes() - firstBytes) / seconds / GROUPS;
         double heartbeats = (heartbeats() - firstHeartbeats) / seconds / GROUPS;
         System.out.printf(
-                "%d idle groups for %.0f s: per second and group %.1f IP bytes and %.1f heartbeats and responses (40 are due);"
+                "%d idle groups for %.0f s: %.1f IP bytes and %.1f heartbeat messages (nominally 40) per group per second;"
                         + " %d elections at the start, %d later%n",
                 GROUPS, seconds, bytes, heartbeats, elections, elections() - elections);
         assertThat(elections()).isEqualTo(elections);
@@ -107,7 +107,7 @@ class ShardedStoreIT {
     }
 
     @Test
-    void shouldLoseNoAcknowledgedWriteWhenAMemberIsKilledAndRestarted() throws IOException {
+    void shouldKeepAcknowledgedWritesWhenMemberIsKilledAndRestarted() throws IOException {
         for (RaftMember member : members) {
             start(member, "10s");
         }
@@ -121,7 +121,7 @@ class ShardedStoreIT {
                 .toList();
 
         try (WriteLoad load = WriteLoad.start(clients, Duration.ofMillis(200))) {
-            load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
+            load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
             long led = count(victim, "leading");
             victim.close();
             int written = Math.toIntExact(load.acknowledged() + load.refused());
@@ -135,17 +135,17 @@ class ShardedStoreIT {
                     "killed the leader of %d of %d groups: all had a leader again after %.1f s (election timeout 10 to 20 s)%n",
                     led, GROUPS, (System.nanoTime() - killed) / 1e9);
             // A log is compacted once it has doubled and grown by 1 MiB. Write enough that the victim needs snapshots.
-            load.awaitMore(written + WRITES_PER_PHASE, RaftMember.PATIENCE);
+            load.awaitMore(written + WRITES_PER_PHASE, RaftMember.TIMEOUT);
 
             start(victim, "10s");
-            load.awaitMore(WRITES_PER_PHASE, RaftMember.PATIENCE);
+            load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
             awaitLeaders();
         }
 
         Map<String, String> stored = eventually("equal replicas")
                 .until(
                         () -> members.stream()
-                                .map(ShardedStoreIT::all)
+                                .map(ShardedStoreIT::entries)
                                 .distinct()
                                 .toList(),
                         copies -> copies.size() == 1)
@@ -156,17 +156,17 @@ class ShardedStoreIT {
         assertThat(writes.lostIn(stored)).isEmpty();
         assertThat(count(victim, "snapshots")).isPositive();
         for (RaftMember member : members) {
-            JsonObject safety = member.askSidecar("/v1/safety");
+            JsonObject safety = member.sidecarJson("/v1/safety");
             System.out.printf("safety at member %s: %s%n", member.id(), safety);
             assertThat(safety.get("messages").getAsLong()).isGreaterThan(GROUPS);
             // Check the log because it also covers the period before the restart.
-            assertThat(Files.readString(folder.resolve(member.id()).resolve("sidecar.log")))
+            assertThat(Files.readString(directory.resolve(member.id()).resolve("sidecar.log")))
                     .doesNotContain(" violated: ");
         }
     }
 
     @Test
-    void shouldHandOverAllGroupsWhenAMemberIsSignalledTogetherWithItsSidecar() throws IOException {
+    void shouldHandOverAllGroupsWhenNodeAndSidecarReceiveSigterm() throws IOException {
         for (RaftMember member : members) {
             // The election timeout outlasts the test, so only a handover can produce a new leader.
             start(member, "5m", FEW_GROUPS);
@@ -174,7 +174,7 @@ class ShardedStoreIT {
         awaitLeaders();
         RaftMember leaving = members.get(0);
         List<RaftMember> others = members.subList(1, members.size());
-        IntStream.range(0, FEW_GROUPS).forEach(i -> leaving.get("PUT", "/kv/key-" + i, "before"));
+        IntStream.range(0, FEW_GROUPS).forEach(i -> leaving.requestUntilOk("PUT", "/kv/key-" + i, "before"));
         assertThat(count(leaving, "leading")).isPositive();
 
         assertThat(leaving.terminate()).containsExactly(0, 0);
@@ -185,8 +185,8 @@ class ShardedStoreIT {
                                 .sum()
                         == FEW_GROUPS);
         IntStream.range(0, FEW_GROUPS)
-                .forEach(i ->
-                        assertThat(others.get(0).get("GET", "/kv/key-" + i, "")).isEqualTo("before"));
+                .forEach(i -> assertThat(others.get(0).requestUntilOk("GET", "/kv/key-" + i, ""))
+                        .isEqualTo("before"));
     }
 
     private void start(RaftMember member, String electionTimeout) throws IOException {
@@ -203,7 +203,7 @@ class ShardedStoreIT {
     private static WriteLoad.Client client(RaftMember member, AcknowledgedWrites writes) {
         return number -> {
             int status =
-                    member.ask("PUT", "/kv/key-" + number, number + PADDING).statusCode();
+                    member.request("PUT", "/kv/key-" + number, number + PADDING).statusCode();
             if (status != 200) {
                 throw new IOException("status " + status);
             }
@@ -211,13 +211,13 @@ class ShardedStoreIT {
         };
     }
 
-    private static Map<String, String> all(RaftMember member) {
-        return new Gson().fromJson(member.get("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
+    private static Map<String, String> entries(RaftMember member) {
+        return new Gson().fromJson(member.requestUntilOk("GET", "/kv/", ""), new TypeToken<Map<String, String>>() {});
     }
 
     /** Polls infrequently, because each status request scans all groups. */
-    private static ConditionFactory eventually(String what) {
-        return await(what).atMost(RaftMember.PATIENCE).pollInterval(Duration.ofMillis(500));
+    private static ConditionFactory eventually(String description) {
+        return await(description).atMost(RaftMember.TIMEOUT).pollInterval(Duration.ofMillis(500));
     }
 
     private static long count(RaftMember member, String name) {
@@ -225,10 +225,10 @@ class ShardedStoreIT {
     }
 
     private void awaitLeaders() {
-        eventually("a leader in each group").until(this::haveAllGroupsALeader);
+        eventually("a leader in each group").until(this::allGroupsHaveLeader);
     }
 
-    private boolean haveAllGroupsALeader() {
+    private boolean allGroupsHaveLeader() {
         return members.stream().allMatch(member -> count(member, "leaderless") == 0);
     }
 

@@ -33,7 +33,7 @@ class SidecarSequencesIT {
     private static Path programs;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-    private Path folder;
+    private Path directory;
 
     @BeforeAll
     static void build() throws Exception {
@@ -55,7 +55,7 @@ class SidecarSequencesIT {
     }
 
     @Test
-    void shouldCatchUpWhenMemberMissedMoveOfLeader() {
+    void shouldCatchUpWhenMemberMissedLeaderUrlChange() {
         try (Store store = new Store()) {
             store.bootstrap();
             store.stop(3);
@@ -99,7 +99,8 @@ class SidecarSequencesIT {
 
         @Override
         public void remove(int member) {
-            other(member).get("DELETE", "/members/" + members.get(member).id(), "");
+            other(member)
+                    .requestUntilOk("DELETE", "/members/" + members.get(member).id(), "");
             stop(member);
             members.remove(member);
         }
@@ -117,8 +118,8 @@ class SidecarSequencesIT {
         @Override
         public void transferLeadership(int member) {
             RaftMember next = members.get(member);
-            await("leadership of " + next).atMost(RaftMember.PATIENCE).until(() -> {
-                next.get("PUT", "/leader/" + next.id(), "");
+            await("leadership of " + next).atMost(RaftMember.TIMEOUT).until(() -> {
+                next.requestUntilOk("PUT", "/leader/" + next.id(), "");
                 return next.leader().equals(next.id());
             });
         }
@@ -155,10 +156,10 @@ class SidecarSequencesIT {
         @Override
         public void awaitConvergence() {
             String key = "key-" + written.size();
-            members.get(running.iterator().next()).get("PUT", "/kv/" + key, "value");
+            members.get(running.iterator().next()).requestUntilOk("PUT", "/kv/" + key, "value");
             written.add(key);
             for (int member : running) {
-                String keys = members.get(member).get("GET", "/kv/", "");
+                String keys = members.get(member).requestUntilOk("GET", "/kv/", "");
                 assertThat(JsonParser.parseString(keys).getAsJsonObject().keySet())
                         .isEqualTo(written);
                 assertThat(members.get(member).status().get("members").getAsInt())
@@ -168,7 +169,7 @@ class SidecarSequencesIT {
 
         private void create(int member, int address) {
             try {
-                members.put(member, new RaftMember(Integer.toHexString(member), folder));
+                members.put(member, new RaftMember(Integer.toHexString(member), directory));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -179,7 +180,10 @@ class SidecarSequencesIT {
         private void announce(int member) {
             RaftMember announced = members.get(member);
             other(member)
-                    .get("PUT", "/members/" + announced.id(), announced.peers().toString());
+                    .requestUntilOk(
+                            "PUT",
+                            "/members/" + announced.id(),
+                            announced.peers().toString());
         }
 
         private RaftMember other(int member) {

@@ -33,15 +33,15 @@ final class Writers implements AutoCloseable {
     private void write(RaftMember member) {
         String key = "key-" + keys.incrementAndGet();
         try {
-            if (member.ask("PUT", "/kv/" + key, "value").statusCode() == 200) {
+            if (member.request("PUT", "/kv/" + key, "value").statusCode() == 200) {
                 acknowledge(key);
             } else {
                 failed.incrementAndGet();
             }
-        } catch (IOException memberIsDown) {
+        } catch (IOException e) {
             // The write was not acknowledged, so the store is allowed to lose it.
             failed.incrementAndGet();
-        } catch (InterruptedException closing) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -66,7 +66,7 @@ final class Writers implements AutoCloseable {
     /** Waits for 50 more acknowledged writes. */
     void awaitProgress() {
         int before = acknowledged().size();
-        await("writes").atMost(RaftMember.PATIENCE).until(() -> acknowledged().size() >= before + 50);
+        await("writes").atMost(RaftMember.TIMEOUT).until(() -> acknowledged().size() >= before + 50);
     }
 
     @Override

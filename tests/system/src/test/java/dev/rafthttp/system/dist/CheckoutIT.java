@@ -24,13 +24,13 @@ class CheckoutIT {
     private static final String LAUNCHER = "apps/dist/src/main/bin/rafthttp";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path home;
 
     @BeforeEach
     void copy() throws IOException {
-        home = folder.resolve("a checkout");
+        home = directory.resolve("a checkout");
         for (String file : List.of(
                 "pom.xml",
                 "bin/rafthttp",
@@ -51,19 +51,19 @@ class CheckoutIT {
     }
 
     private void maven(String script) throws IOException {
-        Path program = Files.writeString(folder.resolve("mvn"), "#!/bin/sh\n" + script);
+        Path program = Files.writeString(directory.resolve("mvn"), "#!/bin/sh\n" + script);
         assertThat(program.toFile().setExecutable(true)).isTrue();
     }
 
     private Result rafthttp(String command) {
         return Command.of(home.resolve("bin/rafthttp"), command)
-                .env("PATH", folder + ":" + System.getenv("PATH"))
+                .env("PATH", directory + ":" + System.getenv("PATH"))
                 .env("JAVA_HOME", System.getProperty("java.home"))
                 .run();
     }
 
     @Test
-    void shouldBuildOnlyOnFirstUseAndAfterAChange() throws IOException {
+    void shouldBuildOnlyOnFirstUseOrWhenSourcesChange() throws IOException {
         assertThat(rafthttp("sidecar").output()).startsWith("ran sidecar\nrafthttp: first use, building");
         assertThat(rafthttp("relay")).isEqualTo(new Result(0, "ran relay\n", ""));
 
@@ -74,7 +74,7 @@ class CheckoutIT {
     }
 
     @Test
-    void shouldBuildAndRunTheExampleForTheDemo() throws IOException {
+    void shouldBuildAndRunKvstoreForDemoCommand() throws IOException {
         maven("""
                 mkdir -p examples/kvstore/bin examples/kvstore/target
                 printf '#!/bin/sh\\necho kvstore "$@"\\n' >examples/kvstore/bin/kvstore
@@ -85,7 +85,7 @@ class CheckoutIT {
     }
 
     @Test
-    void shouldShowTheEndOfTheLogWhenTheBuildFails() throws IOException {
+    void shouldPrintLogTailWhenBuildFails() throws IOException {
         maven("echo COMPILATION ERROR; exit 1");
 
         Result result = rafthttp("demo");
@@ -95,7 +95,7 @@ class CheckoutIT {
     }
 
     @Test
-    void shouldNotBuildForTheVersion() {
+    void shouldNotBuildForVersionCommand() {
         assertThat(rafthttp("version").stdout()).isEqualTo("rafthttp " + Distribution.VERSION + "\n");
 
         assertThat(home.resolve("target")).doesNotExist();

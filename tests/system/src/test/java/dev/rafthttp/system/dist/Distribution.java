@@ -18,8 +18,8 @@ public final class Distribution {
     private Distribution() {}
 
     /** Unpacks the archive into a new subdirectory and returns the distribution's home directory. */
-    public static Path unpack(Path folder) throws IOException {
-        Path unpacked = Files.createDirectory(folder.resolve("unpacked"));
+    public static Path unpack(Path directory) throws IOException {
+        Path unpacked = Files.createDirectory(directory.resolve("unpacked"));
         Command.of("tar", "-xzf", ARCHIVE, "-C", unpacked).check();
         return unpacked.resolve("rafthttp-" + VERSION);
     }

@@ -29,15 +29,15 @@ class DistributionIT {
     private static final List<String> TOOLS = List.of("sh", "cat", "dirname", "find", "head", "readlink", "sed");
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static Path home;
     private static Path path;
 
     @BeforeAll
     static void unpack() throws Exception {
-        home = Distribution.unpack(folder);
-        path = Files.createDirectory(folder.resolve("path"));
+        home = Distribution.unpack(directory);
+        path = Files.createDirectory(directory.resolve("path"));
         for (String tool : TOOLS) {
             Files.createSymbolicLink(path.resolve(tool), Command.find(tool));
         }
@@ -62,7 +62,7 @@ class DistributionIT {
     }
 
     @Test
-    void shouldHoldOneFolderWithEverythingWhenUnpacked() throws IOException {
+    void shouldUnpackIntoSingleDirectory() throws IOException {
         try (Stream<Path> top = Files.list(home.getParent());
                 Stream<Path> files = Files.list(home)) {
             assertThat(top).containsExactly(home);
@@ -76,12 +76,12 @@ class DistributionIT {
     }
 
     @Test
-    void shouldPrintItsVersionWhenAsked() throws Exception {
+    void shouldPrintVersion() throws Exception {
         assertThat(rafthttp("version")).isEqualTo(new Result(0, "rafthttp " + VERSION + "\n", ""));
     }
 
     @Test
-    void shouldListTheCommandsWhenAskedForHelp() throws Exception {
+    void shouldListCommandsInHelp() throws Exception {
         Result result = rafthttp("help");
 
         assertThat(result.status()).isZero();
@@ -90,7 +90,7 @@ class DistributionIT {
     }
 
     @Test
-    void shouldPrintEtcdsIdsWhenAMemberIsNamed() throws Exception {
+    void shouldPrintEtcdCompatibleMemberAndClusterIds() throws Exception {
         Result result = rafthttp(
                 "member-id",
                 "--name=b",
@@ -101,7 +101,7 @@ class DistributionIT {
     }
 
     @Test
-    void shouldListTheOptionsWhenTheRelayIsAskedForHelp() throws Exception {
+    void shouldListOptionsInRelayHelp() throws Exception {
         Result result = rafthttp("help", "relay");
 
         assertThat(result.status()).isZero();
@@ -111,17 +111,17 @@ class DistributionIT {
 
     @ParameterizedTest
     @CsvSource({"rely, relay", "relays, relay", "sidekar, sidecar", "verify, verify-node"})
-    void shouldSuggestACommandWhenOneIsMisspelt(String given, String meant) throws Exception {
-        Result result = rafthttp(given);
+    void shouldSuggestCommandWhenNameIsMisspelled(String typo, String suggestion) throws Exception {
+        Result result = rafthttp(typo);
 
         assertThat(result.status()).isEqualTo(2);
-        assertThat(result.stderr()).contains("'" + given + "'", "Did you mean: rafthttp " + meant);
+        assertThat(result.stderr()).contains("'" + typo + "'", "Did you mean: rafthttp " + suggestion);
     }
 
     @Test
-    void shouldCompleteCommandsAndOptionsWhenBashHasReadTheScript() throws Exception {
+    void shouldCompleteCommandsAndOptionsInBash() throws Exception {
         Path script = Files.writeString(
-                folder.resolve("completion"), rafthttp("completion", "bash").stdout());
+                directory.resolve("completion"), rafthttp("completion", "bash").stdout());
         String tabs = """
                 source "$0"
                 tab() { COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*; _complete_rafthttp; echo "${COMPREPLY[@]}"; }
@@ -133,10 +133,10 @@ class DistributionIT {
     }
 
     @Test
-    void shouldPrintAMessageWhenACaptureHasOne() throws Exception {
+    void shouldDecodeCapturedMessage() throws Exception {
         // {type MsgHeartbeat, to 2, from 1}
         byte[] frame = {0, 0, 0, 0, 0, 0, 0, 6, 0x08, 8, 0x10, 2, 0x18, 1};
-        Path capture = Files.write(folder.resolve("capture"), frame);
+        Path capture = Files.write(directory.resolve("capture"), frame);
 
         assertThat(rafthttp("decode", "--stream=message", "--json", capture.toString()))
                 .isEqualTo(new Result(
@@ -146,19 +146,19 @@ class DistributionIT {
     }
 
     @Test
-    void shouldStartWithZstdWhenThereIsNoTemporaryDirectory() throws Exception {
+    void shouldStartWithZstdWhenTempDirectoryIsMissing() throws Exception {
         Command sidecar = Command.of(
                         home.resolve("bin/rafthttp"),
                         "sidecar",
                         "--name=a",
                         "--initial-cluster=a=" + FreeUrls.next(),
                         "--listen-node=" + FreeUrls.next(),
-                        "--state-dir=" + folder.resolve("state"),
-                        "--snapshot-dir=" + folder.resolve("snapshots"),
+                        "--state-dir=" + directory.resolve("state"),
+                        "--snapshot-dir=" + directory.resolve("snapshots"),
                         "--peer-compression=zstd")
-                .env("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + folder.resolve("absent"));
+                .env("JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + directory.resolve("absent"));
 
-        try (ChildProcess running = sidecar.start(folder.resolve("zstd.log"))) {
+        try (ChildProcess running = sidecar.start(directory.resolve("zstd.log"))) {
             await().until(() -> running.output().contains("for its node at")
                     || !running.process().isAlive());
 
@@ -168,7 +168,7 @@ class DistributionIT {
 
     /** Creates a fake JDK whose {@code java} records its invocations. */
     private static Path jdk(String name, String... release) throws IOException {
-        Path jdk = folder.resolve(name);
+        Path jdk = directory.resolve(name);
         Path java = Files.createDirectories(jdk.resolve("bin")).resolve("java");
         Files.writeString(
                 java,
@@ -188,7 +188,7 @@ class DistributionIT {
     }
 
     @Test
-    void shouldStartJavaOnceWhenTheJdkHasAFileOfItsVersion() throws Exception {
+    void shouldReadJavaVersionFromReleaseFile() throws Exception {
         Path jdk = jdk("jdk-17", "IMPLEMENTOR=\"N/A\"", "JAVA_VERSION=\"17.0.15\"");
 
         assertThat(decodeWith(jdk)).isEqualTo(new Result(0, "", ""));
@@ -198,7 +198,7 @@ class DistributionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"IMPLEMENTOR=\"N/A\"", ""})
-    void shouldAskJavaForItsVersionWhenNoFileSaysIt(String release) throws Exception {
+    void shouldRunJavaVersionWhenReleaseFileIsMissingOrIncomplete(String release) throws Exception {
         Path jdk = release.isEmpty() ? jdk("jdk-without-file") : jdk("jdk-without-version", release);
 
         assertThat(decodeWith(jdk)).isEqualTo(new Result(0, "", ""));
@@ -208,7 +208,7 @@ class DistributionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"11.0.2", "1.8.0_412"})
-    void shouldStartNothingWhenJavaIsTooOld(String version) throws Exception {
+    void shouldFailWhenJavaIsTooOld(String version) throws Exception {
         Path jdk = jdk("jdk-" + version, "JAVA_VERSION=\"" + version + "\"");
 
         Result result = decodeWith(jdk);
@@ -219,8 +219,8 @@ class DistributionIT {
     }
 
     @Test
-    void shouldUseTheSerialCollectorWhenNoCollectorIsNamed() throws Exception {
-        Path log = folder.resolve("collector-ours");
+    void shouldUseSerialGcByDefault() throws Exception {
+        Path log = directory.resolve("gc-default.log");
 
         Result result =
                 runWith(Map.of("JAVA_OPTS", "-Xlog:gc:file=" + log), home.resolve("bin/rafthttp"), "sidecar", "--help");
@@ -230,8 +230,8 @@ class DistributionIT {
     }
 
     @Test
-    void shouldUseTheSerialCollectorWhenOptionsOnlyLookLikeACollector() throws Exception {
-        Path log = folder.resolve("collector-ours-too");
+    void shouldUseSerialGcWhenOnlyGcTuningOptionsAreSet() throws Exception {
+        Path log = directory.resolve("gc-tuned.log");
         String options = "-XX:+UseStringDeduplication -XX:MaxGCPauseMillis=200 -XX:+UseGCOverheadLimit"
                 + " -XX:+UseDynamicNumberOfGCThreads";
 
@@ -246,8 +246,8 @@ class DistributionIT {
     }
 
     @Test
-    void shouldCollectAsItIsToldWhenACollectorIsNamed() throws Exception {
-        Path log = folder.resolve("collector-named");
+    void shouldUseConfiguredGarbageCollector() throws Exception {
+        Path log = directory.resolve("gc-configured.log");
 
         Result result = runWith(
                 Map.of("JAVA_OPTS", "-Xlog:gc:file=" + log, "RAFTHTTP_JAVA_OPTS", "-XX:+UseG1GC"),
@@ -260,15 +260,15 @@ class DistributionIT {
     }
 
     @Test
-    void shouldFindItsLibrariesWhenStartedThroughALink() throws Exception {
-        Path link = Files.createSymbolicLink(folder.resolve("link"), home.resolve("bin/rafthttp"));
+    void shouldFindLibrariesWhenLauncherIsSymlink() throws Exception {
+        Path link = Files.createSymbolicLink(directory.resolve("link"), home.resolve("bin/rafthttp"));
 
         assertThat(run(link, "version").stdout()).isEqualTo("rafthttp " + VERSION + "\n");
     }
 
     @Test
-    void shouldFindItsLibrariesWhenItsFolderIsALink() throws Exception {
-        Path other = Files.createDirectory(folder.resolve("usr"));
+    void shouldFindLibrariesWhenBinDirectoryIsSymlink() throws Exception {
+        Path other = Files.createDirectory(directory.resolve("usr"));
         Path bin = Files.createSymbolicLink(other.resolve("bin"), home.resolve("bin"));
         Path relative = Files.createSymbolicLink(other.resolve("rafthttp"), Path.of("bin/rafthttp"));
 

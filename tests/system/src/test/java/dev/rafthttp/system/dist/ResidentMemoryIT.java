@@ -57,7 +57,7 @@ class ResidentMemoryIT {
     private final AtomicLong received = new AtomicLong();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @AfterEach
     void stop() {
@@ -67,8 +67,8 @@ class ResidentMemoryIT {
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void shouldStaySmallAndFlatUnderSteadyLoad() throws Exception {
-        Path home = Distribution.unpack(folder);
+    void shouldKeepResidentMemoryBoundedUnderSteadyLoad() throws Exception {
+        Path home = Distribution.unpack(directory);
         start(
                 home,
                 "relay",
@@ -110,13 +110,13 @@ class ResidentMemoryIT {
         }
 
         for (String name : processes.keySet()) {
-            List<Long> each = mib.get(name);
+            List<Long> samples = mib.get(name);
             long peak = mib(name, "VmHWM");
-            System.out.println(name + ": at most " + peak + " MiB, samples " + each);
-            assertThat(peak).as("the peak of %s, in MiB", name).isLessThanOrEqualTo(MAX_MIB);
+            System.out.println(name + ": peak RSS " + peak + " MiB, samples " + samples);
+            assertThat(peak).as("peak RSS of %s in MiB", name).isLessThanOrEqualTo(MAX_MIB);
             // Compare ranges of samples, because JIT compilation causes short spikes of several MiB.
-            assertThat(Collections.min(each.subList(7, SAMPLES)) - Collections.max(each.subList(2, 5)))
-                    .as("the growth of %s: %s", name, each)
+            assertThat(Collections.min(samples.subList(7, SAMPLES)) - Collections.max(samples.subList(2, 5)))
+                    .as("RSS growth of %s in MiB, samples %s", name, samples)
                     .isLessThanOrEqualTo(MAX_GROWTH_MIB);
         }
     }
@@ -124,7 +124,7 @@ class ResidentMemoryIT {
     private void start(Path home, String name, URI api, String... arguments) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--cluster-id=1", "--listen-node=" + api));
-        ChildProcess process = Distribution.rafthttp(home, all).start(folder.resolve(name + ".log"));
+        ChildProcess process = Distribution.rafthttp(home, all).start(directory.resolve(name + ".log"));
         processes.put(name, process);
         process.awaitHealthy(api);
     }

@@ -89,17 +89,17 @@ class ResourceLimitsIT {
 
     @ParameterizedTest(name = "{0}m")
     @MethodSource("millicores")
-    void shouldPassItsProbesAndStayWithinItsMemoryWhenItsQueuesFill(long millicores) throws Exception {
+    void shouldPassProbesAndStayWithinMemoryLimitWhenQueuesFill(long millicores) throws Exception {
         long memoryBytes = quantity("resources.limits.memory", "Gi") << 30;
         try (Cgroup cgroup = new Cgroup(millicores, memoryBytes);
                 ChildProcess peer = start(2, Stream.of(home.resolve("bin/rafthttp")))) {
             peer.awaitHealthy(apis.get(1));
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             try (ChildProcess sidecar = start(1, cgroup.exec(home.resolve("bin/rafthttp")));
                     SidecarClient node = node(1);
                     SidecarClient peerNode = node(2)) {
                 probe(cgroup, "startupProbe");
-                long startMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+                long startMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
                 node.start();
                 peerNode.start();
                 probe(cgroup, "readinessProbe");
@@ -126,7 +126,7 @@ class ResourceLimitsIT {
 
                 assertThat(cgroup.peakBytes()).isLessThan(memoryBytes);
                 System.out.printf(
-                        "%dm: startup probe passed after %d ms, at most %d MiB%n",
+                        "%dm: startup probe passed after %d ms, peak memory %d MiB%n",
                         millicores, startMillis, cgroup.peakBytes() >> 20);
             }
         }
@@ -162,11 +162,11 @@ class ResourceLimitsIT {
                 .filter(variable -> at(variable, "name").getAsString().equals("JAVA_OPTS"))
                 .findFirst()
                 .orElseThrow();
-        Path own = Files.createTempDirectory(directory, "sidecar");
+        Path workDirectory = Files.createTempDirectory(directory, "sidecar");
         return Distribution.command(home, Stream.concat(launcher, arguments))
-                .in(own)
+                .in(workDirectory)
                 .env("JAVA_OPTS", at(javaOptions, "value").getAsString())
-                .start(own.resolve("log"));
+                .start(workDirectory.resolve("log"));
     }
 
     private SidecarClient node(int id) {

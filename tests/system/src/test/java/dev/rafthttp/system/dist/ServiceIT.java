@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the distribution's systemd unit file and readiness notification. */
 @Tag("service")
 class ServiceIT {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Simulates systemd by printing each notification along with the current HTTP status of the API. */
     private static final String SUPERVISOR = """
@@ -35,13 +35,13 @@ class ServiceIT {
     private final URI api = FreeUrls.next();
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path home;
 
     @BeforeEach
     void unpack() throws IOException {
-        home = Distribution.unpack(folder);
+        home = Distribution.unpack(directory);
     }
 
     private Command relay() {
@@ -55,9 +55,9 @@ class ServiceIT {
     }
 
     @Test
-    void shouldHaveAValidAndHardenedUnitWhenSystemdAnalyzesIt() throws IOException {
+    void shouldPassSystemdVerifyAndSecurityChecks() throws IOException {
         Path unit = Files.writeString(
-                folder.resolve("rafthttp@relay.service"),
+                directory.resolve("rafthttp@relay.service"),
                 Files.readString(home.resolve("systemd/rafthttp@.service")).replace("/opt/rafthttp", home.toString()));
 
         // Check the output too: an unknown key only produces a warning.
@@ -70,13 +70,13 @@ class ServiceIT {
     }
 
     @Test
-    void shouldTellSystemdWhenItIsReady() {
-        Path socket = folder.resolve("notify");
+    void shouldNotifySystemdWhenReady() {
+        Path socket = directory.resolve("notify");
         try (ChildProcess systemd = Command.of("python3", "-c", SUPERVISOR, socket, api.resolve("/healthz"))
-                .start(folder.resolve("systemd.log"))) {
-            await().atMost(PATIENCE).until(() -> Files.exists(socket));
-            try (ChildProcess relay = relay().env("NOTIFY_SOCKET", socket).start(folder.resolve("relay.log"))) {
-                await().atMost(PATIENCE)
+                .start(directory.resolve("systemd.log"))) {
+            await().atMost(TIMEOUT).until(() -> Files.exists(socket));
+            try (ChildProcess relay = relay().env("NOTIFY_SOCKET", socket).start(directory.resolve("relay.log"))) {
+                await().atMost(TIMEOUT)
                         .untilAsserted(() ->
                                 assertThat(systemd.output()).as(relay.output()).contains("READY=1 200"));
             }

@@ -57,19 +57,19 @@ class StartupCacheIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "-Xmx256m", "-XX:MaxRAMPercentage=10"})
-    void shouldUseTheCacheWhenOnlyTheHeapSizeDiffers(String options) throws IOException {
+    void shouldUseCacheWhenOnlyHeapSizeDiffers(String options) throws IOException {
         assertThat(start(options)).contains(FROM_CACHE).doesNotContain(WARNING);
     }
 
     @Test
-    void shouldStartSilentlyWhenTheCacheIsMissing() throws IOException {
+    void shouldStartWithoutWarningWhenCacheIsMissing() throws IOException {
         Files.delete(cache);
 
         assertThat(start("")).contains(FROM_JAR).doesNotContain(WARNING);
     }
 
     @Test
-    void shouldIgnoreTheCacheWhenItsMiddleIsZeroed() throws IOException {
+    void shouldIgnoreCorruptedCache() throws IOException {
         byte[] bytes = Files.readAllBytes(cache);
         Arrays.fill(bytes, bytes.length / 2 - 4 * MIB, bytes.length / 2 + 4 * MIB, (byte) 0);
         Files.write(cache, bytes);
@@ -79,14 +79,14 @@ class StartupCacheIT {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 8 * MIB})
-    void shouldIgnoreTheCacheWhenItIsTruncated(int length) throws IOException {
+    void shouldIgnoreTruncatedCache(int length) throws IOException {
         Files.write(cache, Arrays.copyOf(Files.readAllBytes(cache), length));
 
         assertThat(start("")).contains(FROM_JAR, WARNING);
     }
 
     @Test
-    void shouldIgnoreTheCacheWhenAJarHasChangedButNotItsTime() throws IOException {
+    void shouldIgnoreCacheWhenJarChangesWithSameTimestamp() throws IOException {
         Path jar = home.resolve("lib/rafthttp-sidecar-" + Distribution.VERSION + ".jar");
         FileTime time = Files.getLastModifiedTime(jar);
         try (FileSystem content = FileSystems.newFileSystem(jar)) {
@@ -99,10 +99,12 @@ class StartupCacheIT {
 
     /** The checksums are valid here, so the JVM itself must reject the file. */
     @Test
-    void shouldIgnoreTheCacheWhenAnotherJvmHasCreatedIt() throws IOException {
+    void shouldIgnoreCacheFromDifferentJvm() throws IOException {
         String content = Files.readString(cache, StandardCharsets.ISO_8859_1);
         String build = "(" + System.getProperty("java.vm.version") + ")";
-        assertThat(content.indexOf(build)).as("the JVM's build in the header").isBetween(0, 4096);
+        assertThat(content.indexOf(build))
+                .as("offset of the JVM version in the cache header")
+                .isBetween(0, 4096);
         Files.writeString(cache, content.replace(build, build.replaceAll("\\d", "9")), StandardCharsets.ISO_8859_1);
         Command.of("sh", "-c", "LC_ALL=C; cksum ./*.jar $0 >$0.cksum", CACHE)
                 .in(cache.getParent())
@@ -121,7 +123,7 @@ class StartupCacheIT {
                 "--add-opens=java.base/java.lang=ALL-UNNAMED",
                 "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0"
             })
-    void shouldStartWhenTheOptionsDifferFromThoseOfTheTrainingRun(String options) throws IOException {
+    void shouldStartWhenJvmOptionsDifferFromTrainingRun(String options) throws IOException {
         assertThat(start(options)).containsAnyOf(FROM_CACHE, FROM_JAR);
     }
 

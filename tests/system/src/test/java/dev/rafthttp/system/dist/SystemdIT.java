@@ -70,7 +70,7 @@ class SystemdIT {
     }
 
     @Test
-    void shouldKeepTheStateOfASidecarWhenSystemdRestartsIt() {
+    void shouldKeepSidecarStateAcrossSystemdRestart() {
         inside("systemctl", "start", SIDECAR).check();
         sidecarApi("/v1/peers/b", "-X", "PUT", "--json", "{\"urls\": [\"http://127.0.0.1:2390\"]}");
         String killed = property(SIDECAR, "MainPID");
@@ -88,7 +88,7 @@ class SystemdIT {
     }
 
     @Test
-    void shouldServeAsSoonAsARelayIsActive() {
+    void shouldBeReadyWhenRelayUnitIsActive() {
         inside("systemctl", "start", RELAY).check();
 
         inside("curl", "-sSf", "http://127.0.0.1:2381/readyz").check();
@@ -96,7 +96,7 @@ class SystemdIT {
     }
 
     @Test
-    void shouldNotRestartWhenTheOptionsAreInvalid() {
+    void shouldNotRestartWhenOptionsAreInvalid() {
         inside("sh", "-c", "echo 'no-such-option: 1' >/etc/rafthttp/relay.yaml").check();
 
         assertThat(inside("systemctl", "start", RELAY).run().status()).isNotZero();

@@ -99,8 +99,8 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
             return List.of(new Step(String.join("\n", lines), Optional.empty()));
         }
         List<Step> steps = new ArrayList<>();
-        for (int at = 0; at < lines.size(); ) {
-            int end = at + 1;
+        for (int start = 0; start < lines.size(); ) {
+            int end = start + 1;
             while (lines.get(end - 1).endsWith("\\")) {
                 end++;
             }
@@ -108,12 +108,12 @@ record CommandBlock(int line, List<String> lines, List<Directive> directives) {
             while (next < lines.size() && !lines.get(next).startsWith(PROMPT)) {
                 next++;
             }
-            String command = String.join("\n", lines.subList(at, end)).substring(PROMPT.length());
+            String command = String.join("\n", lines.subList(start, end)).substring(PROMPT.length());
             String output = String.join(
                     "",
                     lines.subList(end, next).stream().map(line -> line + "\n").toList());
             steps.add(new Step(command, Optional.of(output)));
-            at = next;
+            start = next;
         }
         return steps;
     }

@@ -38,26 +38,26 @@ final class CommandPage {
     }
 
     private void read() {
-        for (int at = 0; at < lines.size(); at++) {
-            Matcher fence = FENCE.matcher(lines.get(at));
-            Matcher directive = DIRECTIVE.matcher(lines.get(at));
+        for (int index = 0; index < lines.size(); index++) {
+            Matcher fence = FENCE.matcher(lines.get(index));
+            Matcher directive = DIRECTIVE.matcher(lines.get(index));
             if (fence.matches()) {
-                at = block(at, fence.group(1), fence.group(2));
+                index = block(index, fence.group(1), fence.group(2));
             } else if (directive.matches()) {
                 pending.add(new Directive(
-                        key(at, directive.group(1)),
+                        key(index, directive.group(1)),
                         Optional.ofNullable(directive.group(2)).orElse("")));
             } else {
-                expect(pending.isEmpty(), at, "a directive without a block of commands right below");
+                expect(pending.isEmpty(), index, "directive must be directly above a command block");
             }
         }
-        expect(pending.isEmpty(), lines.size() - 1, "a directive without a block of commands right below");
+        expect(pending.isEmpty(), lines.size() - 1, "directive must be directly above a command block");
     }
 
-    private Key key(int at, String text) {
+    private Key key(int index, String text) {
         return Key.of(text)
-                .orElseThrow(() -> new IllegalArgumentException(
-                        where(at) + ": unknown directive '" + text + "', expected one of " + List.of(Key.values())));
+                .orElseThrow(() -> new IllegalArgumentException(location(index) + ": unknown directive '" + text
+                        + "', expected one of " + List.of(Key.values())));
     }
 
     /** Parses the block that starts at {@code open} and returns the index of its closing fence. */
@@ -66,31 +66,31 @@ final class CommandPage {
         while (close < lines.size() && !lines.get(close).equals(indentation + "```")) {
             close++;
         }
-        expect(close < lines.size(), open, "a block that is not closed");
+        expect(close < lines.size(), open, "unclosed code block");
         if (language.isEmpty()) {
             List<String> commands = lines.subList(open + 1, close).stream()
                     .map(line -> line.startsWith(indentation) ? line.substring(indentation.length()) : line)
                     .toList();
-            expect(!commands.isEmpty(), open, "a block without commands");
+            expect(!commands.isEmpty(), open, "empty command block");
             boolean isComment =
                     commands.stream().anyMatch(line -> COMMENT.matcher(line).find());
-            expect(!isComment, open, "a comment among commands, which zsh takes for arguments when it is pasted");
+            expect(!isComment, open, "command block contains a comment, which interactive zsh treats as arguments");
             CommandBlock block = new CommandBlock(open + 1, commands, pending);
-            expect(!block.value(Key.NOT_RUN).equals(Optional.of("")), open, "no reason why the block is not run");
+            expect(!block.value(Key.NOT_RUN).equals(Optional.of("")), open, "'not run' directive requires a reason");
             blocks.add(block);
             pending.clear();
         }
-        expect(pending.isEmpty(), open, "a directive above a block of " + language);
+        expect(pending.isEmpty(), open, "directive cannot be applied to a " + language + " block");
         return close;
     }
 
-    private void expect(boolean holds, int at, String otherwise) {
-        if (!holds) {
-            throw new IllegalArgumentException(where(at) + ": " + otherwise);
+    private void expect(boolean condition, int index, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(location(index) + ": " + message);
         }
     }
 
-    private String where(int at) {
-        return name + ":" + (at + 1);
+    private String location(int index) {
+        return name + ":" + (index + 1);
     }
 }

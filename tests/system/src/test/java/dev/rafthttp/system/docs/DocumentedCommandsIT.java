@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class DocumentedCommandsIT {
     /** Comma-separated path prefixes of the pages to run. By default, all pages are run. */
-    private static final String[] ONLY = System.getProperty("page", "").split(",", -1);
+    private static final String[] PAGE_PREFIXES = System.getProperty("page", "").split(",", -1);
 
     private static final Path CHECKOUT = Checkout.root();
     /** The checkout directories that documented commands refer to. */
@@ -41,13 +41,13 @@ class DocumentedCommandsIT {
     private static final String JVM = String.join(" ", Jvm.QUICK);
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static Path home;
 
     @BeforeAll
     static void unpack() throws Exception {
-        home = Distribution.unpack(folder);
+        home = Distribution.unpack(directory);
         archiveClasses();
     }
 
@@ -62,17 +62,17 @@ class DocumentedCommandsIT {
                         "--peer=1=" + FreeUrls.next(),
                         "--listen-node=" + node,
                         "--shutdown-grace=100ms")
-                .in(folder)
+                .in(directory)
                 .env("JAVA_HOME", System.getProperty("java.home"))
                 .env("RAFTHTTP_JAVA_OPTS", JVM)
                 .env("JAVA_OPTS", "-XX:ArchiveClassesAtExit=" + classArchive());
-        try (ChildProcess sidecar = command.start(folder.resolve("sidecar-of-the-archive"))) {
+        try (ChildProcess sidecar = command.start(directory.resolve("cds-training.log"))) {
             sidecar.awaitHealthy(node).terminate();
         }
     }
 
     private static Path classArchive() {
-        return folder.resolve("classes.jsa");
+        return directory.resolve("classes.jsa");
     }
 
     static List<String> pages() throws IOException {
@@ -80,27 +80,28 @@ class DocumentedCommandsIT {
             return Stream.concat(
                             Stream.of("CONTRIBUTING.md"),
                             docs.map(page -> CHECKOUT.relativize(page).toString()))
-                    .filter(name -> name.endsWith(".md") && Stream.of(ONLY).anyMatch(name::startsWith))
+                    .filter(name ->
+                            name.endsWith(".md") && Stream.of(PAGE_PREFIXES).anyMatch(name::startsWith))
                     .sorted()
                     .toList();
         }
     }
 
     @Test
-    void shouldDoWhatTheReadmeSaysWhenItsCommandsArePasted() throws Exception {
+    void shouldRunReadmeCommands() throws Exception {
         run("README.md");
     }
 
     @Tag("docs")
     @ParameterizedTest
     @MethodSource("pages")
-    void shouldDoWhatTheDocumentSaysWhenItsCommandsArePasted(String page) throws Exception {
+    void shouldRunDocumentedCommands(String page) throws Exception {
         run(page);
     }
 
     private static void run(String page) throws IOException {
         List<CommandBlock> blocks = CommandPage.blocks(page, Files.readAllLines(CHECKOUT.resolve(page)));
-        Path scratch = Files.createTempDirectory(folder, "scratch");
+        Path scratch = Files.createTempDirectory(directory, "scratch");
         Map<String, String> environment = new HashMap<>(Toolchains.CARGO_ENVIRONMENT);
         environment.put("PATH", curl(scratch) + ":" + System.getenv("PATH"));
         environment.put("JAVA_HOME", System.getProperty("java.home"));
@@ -126,7 +127,7 @@ class DocumentedCommandsIT {
 
     /** Creates a directory that mimics a built checkout, backed by the unpacked distribution. */
     private static Path workTree() throws IOException {
-        Path tree = Files.createTempDirectory(folder, "page");
+        Path tree = Files.createTempDirectory(directory, "page");
         Files.createDirectory(tree.resolve("bin"));
         // Equivalent to a checkout's bin/rafthttp, minus the build step.
         Path launcher = Files.writeString(tree.resolve("bin/rafthttp"), """

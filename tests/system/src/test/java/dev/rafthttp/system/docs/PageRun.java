@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 
 /** Runs the command blocks of one document in order, in a dedicated directory and network namespace. */
 final class PageRun implements AutoCloseable {
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     /** The shells to test. Blocks that run only once use the last, which differs most from the others. */
     private static final List<List<String>> SHELLS = List.of(List.of("bash"), List.of("dash"), List.of("zsh", "-f"));
@@ -28,7 +28,7 @@ final class PageRun implements AutoCloseable {
     private static final Pattern ASSIGNMENTS = Pattern.compile("(\\w+=\\S+ ?)+");
 
     private final String page;
-    private final Path folder;
+    private final Path directory;
     private final Path scratch;
     private final Map<String, String> environment;
     private final Loopback loopback;
@@ -39,12 +39,12 @@ final class PageRun implements AutoCloseable {
     /**
      * Creates a run with its own network namespace.
      *
-     * @param folder the working directory for commands
+     * @param directory the working directory for commands
      * @param scratch the directory for generated scripts and their output
      */
-    PageRun(String page, Path folder, Path scratch, Map<String, String> environment) throws IOException {
+    PageRun(String page, Path directory, Path scratch, Map<String, String> environment) throws IOException {
         this.page = page;
-        this.folder = folder;
+        this.directory = directory;
         this.scratch = scratch;
         this.environment = environment;
         loopback = new Loopback();
@@ -60,9 +60,9 @@ final class PageRun implements AutoCloseable {
         }
         for (String fetch : block.values(Key.FETCH)) {
             Command.of("sh", "-c", fetch)
-                    .in(folder)
+                    .in(directory)
                     .env(environment)
-                    .timeout(LIMIT)
+                    .timeout(TIMEOUT)
                     .check();
         }
         for (String before : block.values(Key.BEFORE)) {
@@ -73,7 +73,7 @@ final class PageRun implements AutoCloseable {
         } else {
             for (List<String> shell : shellsFor(block)) {
                 for (Step step : block.steps()) {
-                    runToItsEnd(block, step, shell);
+                    runStep(block, step, shell);
                 }
             }
         }
@@ -92,29 +92,29 @@ final class PageRun implements AutoCloseable {
         Terminal terminal = open(commands, shellsFor(block).get(0));
         terminals.put(block, terminal);
         keepVariables(commands);
-        String isUp = block.value(Key.TERMINAL).orElse("");
-        if (!isUp.isEmpty()) {
-            await().alias(where(block) + " is up").atMost(LIMIT).until(() -> {
+        String readyCheck = block.value(Key.TERMINAL).orElse("");
+        if (!readyCheck.isEmpty()) {
+            await().alias(location(block) + " is up").atMost(TIMEOUT).until(() -> {
                 if (terminal.hasFailed()) {
-                    throw new AssertionError(where(block) + " has failed; it printed\n" + terminal.output());
+                    throw new AssertionError(location(block) + " failed with output:\n" + terminal.output());
                 }
-                return statusOf(isUp) == 0;
+                return statusOf(readyCheck) == 0;
             });
         }
     }
 
     private int statusOf(String command) throws IOException {
-        try (Terminal asking = open(command, List.of("sh"))) {
-            return asking.waitFor(LIMIT);
+        try (Terminal terminal = open(command, List.of("sh"))) {
+            return terminal.waitFor(TIMEOUT);
         }
     }
 
-    private void runToItsEnd(CommandBlock block, Step step, List<String> shell) throws IOException {
+    private void runStep(CommandBlock block, Step step, List<String> shell) throws IOException {
         int status = Integer.parseInt(block.value(Key.EXIT_STATUS).orElse("0"));
-        String printed = check(block, step, shell, status);
-        step.output().ifPresent(expected -> expect(printed.equals(expected), block, shell, printed, expected));
+        String output = check(block, step, shell, status);
+        step.output().ifPresent(expected -> expect(output.equals(expected), block, shell, output, expected));
         for (String each : block.values(Key.PRINTS)) {
-            expect(printed.contains(each), block, shell, printed, each);
+            expect(output.contains(each), block, shell, output, each);
         }
         keepVariables(step.command());
     }
@@ -125,16 +125,16 @@ final class PageRun implements AutoCloseable {
 
     private String check(CommandBlock block, Step step, List<String> shell, int status) throws IOException {
         try (Terminal running = open(step.command(), shell)) {
-            int ended = running.waitFor(LIMIT);
+            int actualStatus = running.waitFor(TIMEOUT);
             expect(
-                    ended == status,
+                    actualStatus == status,
                     block,
                     shell,
-                    running.output() + "and ended with status " + ended,
+                    running.output() + "and exited with status " + actualStatus,
                     "status " + status);
             return running.output();
         } catch (AssertionError | Command.FailedException failure) {
-            throw new AssertionError(where(block) + ": " + failure.getMessage(), failure);
+            throw new AssertionError(location(block) + ": " + failure.getMessage(), failure);
         }
     }
 
@@ -147,26 +147,27 @@ final class PageRun implements AutoCloseable {
         command.addAll(shell);
         command.add(script.toString());
         return new Terminal(
-                Command.of(loopback.command(command)).in(folder).env(environment), scratch.resolve(started + ".out"));
+                Command.of(loopback.command(command)).in(directory).env(environment),
+                scratch.resolve(started + ".out"));
     }
 
-    private void expect(boolean holds, CommandBlock block, List<String> shell, String printed, String expected) {
-        if (!holds) {
-            throw new AssertionError(where(block) + " in " + shell.get(0) + " printed\n" + printed + "\nexpected\n"
-                    + expected + "\n" + tellTerminals());
+    private void expect(boolean condition, CommandBlock block, List<String> shell, String output, String expected) {
+        if (!condition) {
+            throw new AssertionError(location(block) + " in " + shell.get(0) + " printed\n" + output + "\nexpected\n"
+                    + expected + "\n" + terminalOutputs());
         }
     }
 
-    private String tellTerminals() {
+    private String terminalOutputs() {
         return String.join(
                 "\n",
                 terminals.entrySet().stream()
-                        .map(each -> where(each.getKey()) + " printed\n"
+                        .map(each -> location(each.getKey()) + " printed\n"
                                 + each.getValue().output())
                         .toList());
     }
 
-    private String where(CommandBlock block) {
+    private String location(CommandBlock block) {
         return page + ":" + block.line();
     }
 
@@ -174,15 +175,15 @@ final class PageRun implements AutoCloseable {
     void stopTerminals() throws IOException {
         for (Map.Entry<CommandBlock, Terminal> each : terminals.entrySet()) {
             for (String expected : each.getKey().values(Key.PRINTS)) {
-                await().alias(where(each.getKey()) + " prints " + expected)
-                        .atMost(LIMIT)
+                await().alias(location(each.getKey()) + " prints " + expected)
+                        .atMost(TIMEOUT)
                         .until(() -> each.getValue().output().contains(expected));
             }
         }
-        endTerminals();
+        closeTerminals();
     }
 
-    private void endTerminals() throws IOException {
+    private void closeTerminals() throws IOException {
         // Signal all terminals before waiting, since some take seconds to exit.
         for (Terminal each : terminals.values()) {
             each.interrupt();
@@ -196,7 +197,7 @@ final class PageRun implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (loopback) {
-            endTerminals();
+            closeTerminals();
         }
     }
 }

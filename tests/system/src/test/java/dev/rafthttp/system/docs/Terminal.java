@@ -9,7 +9,7 @@ import java.time.Duration;
 /** Runs a shell script in its own process group so that its background processes can be stopped with it. */
 final class Terminal implements AutoCloseable {
     /** A sidecar drains for 5 s, and much longer on a loaded machine. */
-    private static final Duration END_LIMIT = Duration.ofMinutes(1);
+    private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(1);
 
     private final ChildProcess shell;
 
@@ -25,8 +25,8 @@ final class Terminal implements AutoCloseable {
     }
 
     /** Waits for the shell to exit and returns its exit status. */
-    int waitFor(Duration limit) {
-        return shell.awaitExit(limit);
+    int waitFor(Duration timeout) {
+        return shell.awaitExit(timeout);
     }
 
     String output() {
@@ -43,7 +43,7 @@ final class Terminal implements AutoCloseable {
     public void close() {
         interrupt();
         try {
-            shell.awaitExit(END_LIMIT);
+            shell.awaitExit(EXIT_TIMEOUT);
         } finally {
             signal("KILL");
         }

@@ -17,7 +17,7 @@ class MatrixIT {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("rows")
-    void shouldKeepTheGuarantees(Combination row, @TempDir Path directory) throws Exception {
+    void shouldPreserveDeliveryGuarantees(Combination row, @TempDir Path directory) throws Exception {
         Scenario.run(row, directory);
     }
 }

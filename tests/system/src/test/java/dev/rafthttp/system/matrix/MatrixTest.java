@@ -33,19 +33,19 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MatrixTest {
     /** Builder options that need no dimension, mapped to the reason. */
     private static final Map<String, String> NOT_INTERACTING = Map.of(
-            "peer", "every row has one",
+            "peer", "set in every row",
             "peerUrls", "only advertised",
-            "serverVersion", "only compared in the first check of a request",
-            "remotes", "only concerns members that are no peers",
-            "unknownTypes", "only decides the validation of a decoded message",
+            "serverVersion", "only used in the version check",
+            "remotes", "only affects non-peer members",
+            "unknownTypes", "only affects message validation",
             "slowDelay", "only changes the status",
             "closeTimeout", "only bounds close",
-            "access", "only limits clients that are no members",
+            "access", "only limits non-member clients",
             "listener", "only observes",
-            "coupler", "the relay's SPI, whose combinations the relay's tests have");
+            "coupler", "relay SPI, covered by the relay tests");
 
     @Test
-    void shouldHaveADimensionForEachOptionOfTheBuilder() {
+    void shouldCoverEveryBuilderOption() {
         Set<String> options = Stream.of(JettyRaftTransport.Builder.class.getDeclaredMethods())
                 .filter(method -> Modifier.isPublic(method.getModifiers()))
                 .filter(method -> method.getReturnType() == JettyRaftTransport.Builder.class)
@@ -89,15 +89,15 @@ class MatrixTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("rows")
-    void shouldKeepTheGuarantees(Combination row, @TempDir Path directory) throws Exception {
+    void shouldPreserveDeliveryGuarantees(Combination row, @TempDir Path directory) throws Exception {
         Scenario.run(row, directory);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"ON", "OFF"})
-    void shouldRejectRequiredChecksumsInEtcdsDialect(Checksums ofSender, @TempDir Path directory) {
+    void shouldRejectRequiredChecksumsInEtcdDialect(Checksums senderChecksums, @TempDir Path directory) {
         Combination row = Combination.all()
-                .filter(each -> each.has(ofSender) && each.lacksChecksums() && !each.lacksClientCertificates())
+                .filter(each -> each.has(senderChecksums) && each.lacksChecksums() && !each.lacksClientCertificates())
                 .findFirst()
                 .orElseThrow();
 
@@ -109,7 +109,7 @@ class MatrixTest {
     /** Uses PEM files, because this combination cannot be expressed with an SSLContext. */
     @ParameterizedTest
     @EnumSource(names = {"STREAMING_PROXY", "BUFFERING_PROXY"})
-    void shouldRejectMutualTlsBehindAProxyThatTerminatesIt(Route proxy, @TempDir Path directory) {
+    void shouldRejectMutualTlsBehindTerminatingProxy(Route proxy, @TempDir Path directory) {
         Combination row = Combination.all()
                 .filter(each -> each.has(proxy) && each.has(Keys.PEM_FILES))
                 .filter(each -> each.lacksClientCertificates() && !each.lacksChecksums())

@@ -74,10 +74,10 @@ final class Member implements RaftCallback, AutoCloseable {
     final Middlebox front;
 
     /** The stage that {@link #process} returns for a MsgApp. */
-    volatile CompletionStage<Void> appendTaken = ACCEPTED;
+    volatile CompletionStage<Void> appendResult = ACCEPTED;
 
     private final Combination row;
-    private final boolean deviates;
+    private final boolean isUnequal;
     private final Path directory;
     private final PeerTls files;
     private final SSLContext context;
@@ -90,12 +90,12 @@ final class Member implements RaftCallback, AutoCloseable {
     private @Nullable JettyRaftTransport transport;
     private @Nullable Server server;
 
-    /** Creates a member. If {@code deviates} is true, it uses the receiver settings of {@link Ends#UNEQUAL}. */
-    Member(long id, Combination row, boolean deviates, TestCa ca, Path parent)
+    /** Creates a member. If {@code isUnequal} is true, it uses the receiver settings of {@link Ends#UNEQUAL}. */
+    Member(long id, Combination row, boolean isUnequal, TestCa ca, Path parent)
             throws IOException, GeneralSecurityException {
         this.id = new MemberId(id);
         this.row = row;
-        this.deviates = deviates;
+        this.isUnequal = isUnequal;
         directory = Files.createDirectory(parent.resolve(this.id.toString()));
         store = new FileSnapshotStore(directory.resolve("snapshots"));
         files = ca.mutual(directory, "member", HOST);
@@ -130,12 +130,12 @@ final class Member implements RaftCallback, AutoCloseable {
     }
 
     boolean compresses() {
-        return row.has(Codec.ZSTD) != deviates;
+        return row.has(Codec.ZSTD) != isUnequal;
     }
 
     Checksums checksums() {
         Checksums chosen = row.get(Checksums.class);
-        if (!deviates) {
+        if (!isUnequal) {
             return chosen;
         }
         return chosen == Checksums.OFF ? Checksums.ON : Checksums.OFF;
@@ -180,9 +180,9 @@ final class Member implements RaftCallback, AutoCloseable {
                 .peerDialect(row.get(Dialect.class))
                 .groups(row.has(Groups.MANY_GROUPS))
                 .checksums(checksums())
-                .snapshotReceiver(row.has(Store.FILE_STORE) ? store : new OwnStore())
-                .unreachableTimeout(Duration.ofSeconds(deviates ? 5 : 4))
-                .streamTimeout(Duration.ofSeconds(deviates ? 40 : 30));
+                .snapshotReceiver(row.has(Store.FILE_STORE) ? store : new CustomStore())
+                .unreachableTimeout(Duration.ofSeconds(isUnequal ? 5 : 4))
+                .streamTimeout(Duration.ofSeconds(isUnequal ? 40 : 30));
         if (row.has(Hosting.OWN_SERVER)) {
             builder.listen(HOST, address.getPort());
         }
@@ -192,7 +192,7 @@ final class Member implements RaftCallback, AutoCloseable {
         if (compresses()) {
             builder.compression(new ZstdCompression());
         }
-        if (deviates) {
+        if (isUnequal) {
             builder.maxMessageBytes(LOW_LIMIT)
                     .maxPostBytes(LOW_LIMIT)
                     .maxQueueBytes(4 * LOW_LIMIT)
@@ -222,24 +222,24 @@ final class Member implements RaftCallback, AutoCloseable {
     }
 
     private Server mount(JettyRaftTransport mounted) throws Exception {
-        Server own = new Server();
+        Server jetty = new Server();
         SslContextFactory.Server tls = new SslContextFactory.Server();
         tls.setSslContext(context);
         tls.setNeedClientAuth(row.has(Tls.MUTUAL_TLS));
-        ServerConnector connector = listensWithTls() ? new ServerConnector(own, tls) : new ServerConnector(own);
+        ServerConnector connector = listensWithTls() ? new ServerConnector(jetty, tls) : new ServerConnector(jetty);
         connector.setHost(HOST);
         connector.setPort(address.getPort());
         connector.setIdleTimeout(Duration.ofMinutes(1).toMillis());
-        own.addConnector(connector);
+        jetty.addConnector(connector);
         ServletContextHandler root = new ServletContextHandler("/");
         mounted.mountOn(root);
-        own.setHandler(root);
-        own.start();
-        return own;
+        jetty.setHandler(root);
+        jetty.start();
+        return jetty;
     }
 
     /** A custom receiver that copies snapshot data out of the transport's directory. */
-    private final class OwnStore implements SnapshotReceiver {
+    private final class CustomStore implements SnapshotReceiver {
         @Override
         public Path directory() {
             return store.directory();
@@ -255,9 +255,9 @@ final class Member implements RaftCallback, AutoCloseable {
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {
-        CompletionStage<Void> taken = envelope.message().getType() == MessageType.MsgApp ? appendTaken : ACCEPTED;
+        CompletionStage<Void> result = envelope.message().getType() == MessageType.MsgApp ? appendResult : ACCEPTED;
         processed.add(envelope);
-        return taken;
+        return result;
     }
 
     @Override

@@ -76,10 +76,10 @@ final class Middlebox implements AutoCloseable {
     }
 
     private void copy(InputStream in, OutputStream out) throws IOException {
-        byte[] piece = new byte[16 << 10];
-        for (int count = in.read(piece); count >= 0; count = in.read(piece)) {
+        byte[] buffer = new byte[16 << 10];
+        for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
             bytes.addAndGet(count);
-            out.write(piece, 0, count);
+            out.write(buffer, 0, count);
         }
     }
 

@@ -50,7 +50,7 @@ import org.awaitility.core.ThrowingRunnable;
  * message carries a sequence number in its {@code commit} field.
  */
 final class Scenario {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
     private static final int ENTRY_BYTES = 100_000;
 
@@ -88,7 +88,7 @@ final class Scenario {
         awaitStreams();
         checkCompression();
         checkStatus();
-        checkGroupsInEtcdsDialect();
+        checkGroupsInEtcdDialect();
         sendInOrder();
         slowRaft();
         snapshotAcross(() -> {
@@ -103,10 +103,9 @@ final class Scenario {
         sendInOrder();
         flipBit();
         exceedLimit();
-        checkExactness();
+        checkIntegrity();
         checkAccounting();
     }
-
 
     private Envelope next(long group, MessageType type, byte[] data) {
         long number = sent.size() + 1L;
@@ -134,7 +133,7 @@ final class Scenario {
         return envelope;
     }
 
-    private byte[] noise(int bytes) {
+    private byte[] randomBytes(int bytes) {
         byte[] data = new byte[bytes];
         random.nextBytes(data);
         return data;
@@ -146,7 +145,7 @@ final class Scenario {
         for (int i = 0; i < 5; i++) {
             for (long group : groups) {
                 for (MessageType type : List.of(MsgApp, MsgHeartbeat, MsgProp, MsgVote)) {
-                    round.add(send(group, type, noise(i == 2 ? ENTRY_BYTES : 100)));
+                    round.add(send(group, type, randomBytes(i == 2 ? ENTRY_BYTES : 100)));
                 }
             }
         }
@@ -169,7 +168,7 @@ final class Scenario {
     }
 
     private static void eventually(ThrowingRunnable assertion) {
-        await().atMost(PATIENCE).pollInSameThread().untilAsserted(assertion);
+        await().atMost(TIMEOUT).pollInSameThread().untilAsserted(assertion);
     }
 
     private void sendInOrder() {
@@ -198,7 +197,7 @@ final class Scenario {
                     .allMatch(lane -> lane(lane).attached());
             if (probes.stream().noneMatch(this::haveArrived)) {
                 long group = groups.get(0);
-                probes.add(List.of(send(group, MsgApp, noise(1)), send(group, MsgHeartbeat, noise(0))));
+                probes.add(List.of(send(group, MsgApp, randomBytes(1)), send(group, MsgHeartbeat, randomBytes(0))));
             }
             assertThat(probes).as("%s", sender.status()).anyMatch(this::haveArrived);
         });
@@ -208,26 +207,25 @@ final class Scenario {
         return Objects.requireNonNull(sender.status().lanes().get(lane));
     }
 
-
     private boolean expectsCompression() {
         return isPush && sender.compresses() && receiver.compresses();
     }
 
     private boolean expectsChecksums() {
         return isPush
-                && (asksForChecksums(sender, sender.dialsTls())
-                        || asksForChecksums(receiver, receiver.listensWithTls()));
+                && (requestsChecksums(sender, sender.dialsTls())
+                        || requestsChecksums(receiver, receiver.listensWithTls()));
     }
 
-    private static boolean asksForChecksums(Member member, boolean hasTls) {
+    private static boolean requestsChecksums(Member member, boolean hasTls) {
         return member.checksums() == Checksums.ON || (member.checksums() == Checksums.AUTO && !hasTls);
     }
 
     private void checkCompression() {
         long before = sender.front.bytes() + receiver.front.bytes();
         awaitArrival(List.of(send(groups.get(0), MsgApp, new byte[ENTRY_BYTES])));
-        long onTheWire = sender.front.bytes() + receiver.front.bytes() - before;
-        assertThat(onTheWire < ENTRY_BYTES / 2).as("%d bytes", onTheWire).isEqualTo(expectsCompression());
+        long wireBytes = sender.front.bytes() + receiver.front.bytes() - before;
+        assertThat(wireBytes < ENTRY_BYTES / 2).as("%d bytes", wireBytes).isEqualTo(expectsCompression());
     }
 
     private void checkStatus() {
@@ -242,12 +240,12 @@ final class Scenario {
         assertThat(sender.hasTunneled()).isEqualTo(row.has(Route.FORWARD_PROXY));
     }
 
-    private void checkGroupsInEtcdsDialect() {
+    private void checkGroupsInEtcdDialect() {
         if (!isPush && row.has(Groups.MANY_GROUPS)) {
-            send(7, MsgApp, noise(1));
+            send(7, MsgApp, randomBytes(1));
             eventually(() -> assertThat(sender.drops).contains(new Member.Drop(7, DropReason.GROUPS_UNSUPPORTED)));
-            assertThat(sendSnapshot(next(7, MsgSnap, noise(0)), new GatedSource(noise(2))))
-                    .failsWithin(PATIENCE)
+            assertThat(sendSnapshot(next(7, MsgSnap, randomBytes(0)), new GatedSource(randomBytes(2))))
+                    .failsWithin(TIMEOUT)
                     .withThrowableThat()
                     .withMessageContaining("group");
         }
@@ -255,15 +253,15 @@ final class Scenario {
 
     /** Verifies that a pending MsgApp blocks later appends in its group but not heartbeats, and that none are lost. */
     private void slowRaft() {
-        CompletableFuture<Void> taken = new CompletableFuture<>();
-        receiver.appendTaken = taken;
+        CompletableFuture<Void> accepted = new CompletableFuture<>();
+        receiver.appendResult = accepted;
         List<Envelope> round = sendRound();
         awaitArrival(ofType(round.stream(), MsgHeartbeat));
         awaitArrival(ofType(round.stream(), MsgApp).subList(0, groups.size()));
         assertThat(ofType(round.stream(), MsgApp))
                 .filteredOn(each -> haveArrived(List.of(each)))
                 .hasSameSizeAs(groups);
-        taken.complete(null);
+        accepted.complete(null);
         awaitInOrder(round);
     }
 
@@ -278,9 +276,9 @@ final class Scenario {
     /** Interrupts a snapshot with {@code fault}. An upload resumes; in the etcd dialect, the snapshot is resent. */
     private void snapshotAcross(Fault fault) throws Exception {
         long group = groups.get(groups.size() - 1);
-        byte[] data = HexFormat.of().formatHex(noise(512 << 10)).getBytes(StandardCharsets.US_ASCII);
+        byte[] data = HexFormat.of().formatHex(randomBytes(512 << 10)).getBytes(StandardCharsets.US_ASCII);
         GatedSource source = new GatedSource(data);
-        Envelope snapshot = next(group, MsgSnap, noise(0));
+        Envelope snapshot = next(group, MsgSnap, randomBytes(0));
         CompletionStage<Void> outcome = sendSnapshot(snapshot, source);
         eventually(() -> assertThat(sender.status().snapshots())
                 .anyMatch(progress -> progress.bytes() >= source.gatePosition()));
@@ -292,12 +290,12 @@ final class Scenario {
         awaitStreams();
 
         if (!isPush) {
-            assertThat(outcome).failsWithin(PATIENCE);
+            assertThat(outcome).failsWithin(TIMEOUT);
             assertThat(haveArrived(List.of(snapshot))).isFalse();
-            snapshot = next(group, MsgSnap, noise(0));
+            snapshot = next(group, MsgSnap, randomBytes(0));
             outcome = sendSnapshot(snapshot, SnapshotSource.of(new ByteArrayInputStream(data), data.length));
         }
-        assertThat(outcome).succeedsWithin(PATIENCE);
+        assertThat(outcome).succeedsWithin(TIMEOUT);
         assertThat(haveArrived(List.of(snapshot))).isTrue();
         assertThat(receiver.dataOf(snapshot)).hasBinaryContent(data);
         PeerStatus.Encoding encoding = lane(Lane.PIPELINE).encoding();
@@ -310,7 +308,7 @@ final class Scenario {
         if (expectsChecksums() && !receiver.listensWithTls()) {
             eventually(() -> {
                 receiver.front.flipBit(true);
-                send(groups.get(0), MsgApp, noise(ENTRY_BYTES));
+                send(groups.get(0), MsgApp, randomBytes(ENTRY_BYTES));
                 assertThat(receiver.status().lanes().values())
                         .anyMatch(lane -> lane.encoding().checksumMismatches() > 0);
             });
@@ -322,14 +320,13 @@ final class Scenario {
     /** Verifies that a message above the receiver's limit is dropped without affecting other messages. */
     private void exceedLimit() {
         if (isPush && row.has(Ends.UNEQUAL)) {
-            send(groups.get(0), MsgApp, noise(2 * Member.LOW_LIMIT));
+            send(groups.get(0), MsgApp, randomBytes(2 * Member.LOW_LIMIT));
             sendInOrder();
             eventually(() -> assertThat(lane(Lane.MSGAPP).dropped()).containsEntry(DropReason.TOO_LARGE, 1L));
         }
     }
 
-
-    private void checkExactness() {
+    private void checkIntegrity() {
         assertThat(numbers(receiver.processed.stream())).doesNotHaveDuplicates();
         for (Envelope arrived : receiver.processed) {
             Envelope original = sent.get((int) arrived.message().getCommit() - 1);

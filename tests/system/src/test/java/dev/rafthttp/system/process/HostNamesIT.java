@@ -41,7 +41,7 @@ class HostNamesIT extends SidecarFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"push", "etcd"})
-    void shouldCarryMessagesBetweenHostsThatEtcdTakes(String dialect) throws Exception {
+    void shouldDeliverMessagesWhenHostNamesViolateRfc2396(String dialect) throws Exception {
         String a = "a=http://galera_etcd:" + peerA.getPort();
         String b = "b=http://node.1:" + peerB.getPort();
         ChildProcess first = start("a", nodeA, dialect, a, b);

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LogIT extends SidecarFixture {
     @ParameterizedTest
     @ValueSource(strings = {"info", "debug"})
-    void shouldComplainOfNothingAndLeaveOutWhatJettyDoesWithEveryByte(String level) throws Exception {
+    void shouldLogNoWarningsOrJettyOutputOnStartup(String level) throws Exception {
         ChildProcess sidecar = Jvm.rafthttp(
                         List.of("-Xmx64m"),
                         List.of(

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a relay whose target host name stops resolving after the first lookup. */
 class NextHopNameIT {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final URI frontend = Relays.freeUrl();
     private final HttpClient http = HttpClient.newHttpClient();
@@ -33,7 +33,7 @@ class NextHopNameIT {
     private ChildProcess relay;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @BeforeEach
     void start() throws IOException {
@@ -45,7 +45,7 @@ class NextHopNameIT {
             exchange.close();
         });
         member.start();
-        Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 member.example\n");
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 member.example\n");
         URI node = Relays.freeUrl();
         relay = Jvm.rafthttp(
                         List.of("-Djdk.net.hosts.file=" + hosts),
@@ -56,9 +56,9 @@ class NextHopNameIT {
                                 "--targets=a=http://member.example:"
                                         + member.getAddress().getPort(),
                                 "--listen-node=" + node,
-                                "--state-dir=" + folder.resolve("state"),
+                                "--state-dir=" + directory.resolve("state"),
                                 "--log-level=debug"))
-                .start(folder.resolve("log"));
+                .start(directory.resolve("log"));
         relay.awaitHealthy(node);
     }
 
@@ -70,19 +70,19 @@ class NextHopNameIT {
 
     private int status() throws IOException, InterruptedException {
         HttpRequest version = HttpRequest.newBuilder(frontend.resolve("/version"))
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .build();
         return http.send(version, BodyHandlers.discarding()).statusCode();
     }
 
     @Test
-    void shouldReachTheLastAddressWhenTheNameServerFails() throws Exception {
+    void shouldUseLastKnownAddressWhenDnsLookupFails() throws Exception {
         assertThat(status()).isEqualTo(204);
 
-        Files.delete(folder.resolve("hosts"));
+        Files.delete(directory.resolve("hosts"));
 
         // The JVM caches lookups for one second.
-        await().atMost(LIMIT).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             assertThat(status()).isEqualTo(204);
             return relay.output().contains("the last addresses of member.example are used");
         });

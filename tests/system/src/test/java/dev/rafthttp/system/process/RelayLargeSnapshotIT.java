@@ -29,10 +29,10 @@ class RelayLargeSnapshotIT {
     private static final int CHUNK = 1 << 20;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void shouldPassAGibibyteWhenTheHeapIsAnEighthOfIt() throws Exception {
+    void shouldForwardSnapshotLargerThanHeap() throws Exception {
         URI frontend = Relays.freeUrl();
         AtomicLong received = new AtomicLong();
         HttpServer member = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -66,10 +66,10 @@ class RelayLargeSnapshotIT {
                                 "--initial-cluster=a=" + frontend + ",b=" + Relays.freeUrl(),
                                 "--member-ids=a=a,b=b",
                                 "--cluster-id=cafe",
-                                "--state-dir=" + folder.resolve("state"),
+                                "--state-dir=" + directory.resolve("state"),
                                 "--targets=a=http://127.0.0.1:" + target + ",b=" + Relays.freeUrl(),
                                 "--listen-node=" + Relays.freeUrl()))
-                .start(folder.resolve("log"));
+                .start(directory.resolve("log"));
     }
 
     /** Connects to the relay, retrying until it is listening. */

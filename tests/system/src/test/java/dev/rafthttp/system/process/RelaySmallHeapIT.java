@@ -41,8 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Overloads a relay with a small heap, and verifies that every request terminates and that the relay recovers. */
 class RelaySmallHeapIT {
     private static final Pattern LIMIT = Pattern.compile("raft message too large \\(the limit is (\\d+) bytes\\)");
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final int PIECE = 64 << 10;
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final int CHUNK_BYTES = 64 << 10;
     private static final int HEAP_MIB = 64;
 
     private final URI frontend = Relays.freeUrl();
@@ -53,7 +53,7 @@ class RelaySmallHeapIT {
     private int limit;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @BeforeEach
     void start() throws IOException {
@@ -78,8 +78,8 @@ class RelaySmallHeapIT {
                                 "--targets=a=http://127.0.0.1:"
                                         + member.getAddress().getPort() + ",b=" + Relays.freeUrl(),
                                 "--listen-node=" + node,
-                                "--state-dir=" + folder.resolve("state")))
-                .start(folder.resolve("log"));
+                                "--state-dir=" + directory.resolve("state")))
+                .start(directory.resolve("log"));
         relay.awaitHealthy(node);
         limit = limit();
         assertThat(limit).isLessThan(HEAP_MIB << 20 >> 3);
@@ -103,22 +103,22 @@ class RelaySmallHeapIT {
     }
 
     /** Sends a POST whose body is {@code first}, zero-padded to {@code bytes}. Stops if the server rejects it. */
-    private Socket send(String path, long announced, byte[] first, int bytes) throws IOException {
+    private Socket send(String path, long contentLength, byte[] first, int bytes) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), frontend.getPort());
         sockets.add(socket);
-        socket.setSoTimeout((int) PATIENCE.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
         OutputStream out = socket.getOutputStream();
         out.write(("POST " + path
                         + " HTTP/1.1\r\nHost: a\r\nX-Etcd-Cluster-ID: cafe\r\n"
                         + "X-Server-Version: 3.5.0\r\nX-Server-From: b\r\nContent-Length: "
-                        + announced + "\r\n\r\n")
+                        + contentLength + "\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII));
         try {
             out.write(first);
-            for (int sent = first.length; sent < bytes; sent += PIECE) {
-                out.write(new byte[Math.min(PIECE, bytes - sent)]);
+            for (int sent = first.length; sent < bytes; sent += CHUNK_BYTES) {
+                out.write(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
             }
-        } catch (IOException refused) {
+        } catch (IOException ignored) {
             // A response may still be readable.
         }
         return socket;
@@ -143,11 +143,11 @@ class RelaySmallHeapIT {
     }
 
     /** Returns the first 64 bytes of a message with a context of the given size. */
-    private static byte[] beginningOf(Message.Builder message, int context) {
-        byte[] whole = message.setContext(ByteString.copyFrom(new byte[context]))
+    private static byte[] prefixOf(Message.Builder message, int context) {
+        byte[] encoded = message.setContext(ByteString.copyFrom(new byte[context]))
                 .build()
                 .toByteArray();
-        return Arrays.copyOf(whole, 64);
+        return Arrays.copyOf(encoded, 64);
     }
 
     private static byte[] withLength(int length, byte[] message) {
@@ -158,7 +158,7 @@ class RelaySmallHeapIT {
     }
 
     /** Asserts that the relay forwards a message just below the size limit. */
-    private void assertPasses() throws IOException {
+    private void assertForwardsLargeMessage() throws IOException {
         byte[] large = message(MessageType.MsgHeartbeat)
                 .setContext(ByteString.copyFrom(new byte[limit - 100]))
                 .build()
@@ -169,32 +169,33 @@ class RelaySmallHeapIT {
     }
 
     @Test
-    void shouldEndEveryExchangeWhenTheHeapIsTooSmallForAllOfThem() throws Exception {
+    void shouldTerminateAllRequestsAndRecoverWhenOverloaded() throws Exception {
         Map<String, List<Socket>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
-                    .add(send("/raft", limit, beginningOf(message(MessageType.MsgHeartbeat), limit), limit - 1));
+                    .add(send("/raft", limit, prefixOf(message(MessageType.MsgHeartbeat), limit), limit - 1));
         }
         for (int i = 0; i < 30; i++) {
-            byte[] header = withLength(limit, beginningOf(message(MessageType.MsgSnap), limit));
+            byte[] header = withLength(limit, prefixOf(message(MessageType.MsgSnap), limit));
             all.computeIfAbsent("snapshot", any -> new ArrayList<>())
                     .add(send("/raft/snapshot", limit + Long.BYTES, header, limit + Long.BYTES - 1));
         }
         Map<String, Map<String, Long>> outcomes = new TreeMap<>();
         for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
-            List<String> ends = new ArrayList<>();
+            List<String> statuses = new ArrayList<>();
             for (Socket socket : each.getValue()) {
                 // Send the last byte in case the relay is still reading. The completed body is not a valid message.
                 try {
                     socket.getOutputStream().write(0);
                     socket.shutdownOutput();
-                } catch (IOException respondedEarly) {
+                } catch (IOException ignored) {
                     // Expected if the request was already rejected.
                 }
-                ends.add(outcome(socket));
+                statuses.add(outcome(socket));
             }
             outcomes.put(
-                    each.getKey(), ends.stream().collect(Collectors.groupingBy(end -> end, Collectors.counting())));
+                    each.getKey(),
+                    statuses.stream().collect(Collectors.groupingBy(status -> status, Collectors.counting())));
         }
         assertThat(outcomes.get("post")).as("%s", outcomes).containsKey("503");
         assertThat(outcomes.get("snapshot"))
@@ -204,9 +205,9 @@ class RelaySmallHeapIT {
         assertThat(relay.output()).contains("memory limit exceeded");
 
         // Send twice the heap size sequentially to verify that memory is released.
-        await().atMost(PATIENCE).untilAsserted(this::assertPasses);
+        await().atMost(TIMEOUT).untilAsserted(this::assertForwardsLargeMessage);
         for (int i = 0; i < 2 * HEAP_MIB * (1 << 20) / limit; i++) {
-            assertPasses();
+            assertForwardsLargeMessage();
         }
         assertThat(relay.process().isAlive()).as(relay.output()).isTrue();
     }

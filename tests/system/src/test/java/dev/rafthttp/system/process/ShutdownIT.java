@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Sends SIGTERM to sidecar b while its node is attached. */
 class ShutdownIT extends SidecarFixture {
     /** A grace period that outlasts every test. */
-    private static final String ENDLESS = "3600s";
+    private static final String LONG_GRACE = "3600s";
 
     private ChildProcess sidecar;
     private DataInputStream node;
@@ -42,10 +42,10 @@ class ShutdownIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryMessagesBothWaysUntilTheNodeDetaches() throws Exception {
+    void shouldDeliverMessagesInBothDirectionsUntilNodeDetaches() throws Exception {
         a();
         attach(nodeA);
-        startAndSignal(ENDLESS);
+        startAndSignal(LONG_GRACE);
         awaitStreams(nodeA);
         awaitStreams(nodeB);
         Message reply = Sidecars.message(2).toBuilder()
@@ -68,15 +68,15 @@ class ShutdownIT extends SidecarFixture {
     }
 
     @Test
-    void shouldExitAfterTheGracePeriodWhenTheNodeStays() throws Exception {
+    void shouldExitAfterGracePeriodWhenNodeRemainsAttached() throws Exception {
         startAndSignal("1s");
 
         assertThat(sidecar.awaitExit(PATIENCE)).isZero();
     }
 
     @Test
-    void shouldExitAtOnceWhenItGetsASecondSignal() throws Exception {
-        startAndSignal(ENDLESS);
+    void shouldExitImmediatelyOnSecondSignal() throws Exception {
+        startAndSignal(LONG_GRACE);
 
         assertThat(sidecar.terminate()).isEqualTo(143);
     }

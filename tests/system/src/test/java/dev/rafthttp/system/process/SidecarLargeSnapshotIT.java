@@ -51,13 +51,13 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
     private static final long SIZE = 2L << 30;
     private static final int FAULTS = 22;
     private static final Set<Integer> KILLS = Set.of(7, 15);
-    private static final Duration STEP = Duration.ofMinutes(5);
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(5);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final URI linkToB = FreeUrls.next();
 
     @Test
-    void shouldArriveOnceAndWholeWhenTheLinkIsResetAndTheReceiverIsKilled() throws Exception {
+    void shouldDeliverSnapshotOnceDespiteResetsAndReceiverRestarts() throws Exception {
         running.add(threads::shutdownNow);
         Link link = new Link();
         running.add(link);
@@ -68,7 +68,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
         AtomicReference<SnapshotEvent> last = new AtomicReference<>();
         SidecarClient a = client(nodeA, Sidecars.A, raftA, last::set);
         SidecarClient b = client(nodeB, Sidecars.B, raftB, event -> {});
-        await().atMost(STEP).until(() -> a.isConnected() && a.isReachable(Sidecars.B));
+        await().atMost(STEP_TIMEOUT).until(() -> a.isConnected() && a.isReachable(Sidecars.B));
         Message.Builder message = Sidecars.message(0).toBuilder().setType(MessageType.MsgSnap);
         message.getSnapshotBuilder().getMetadataBuilder().setTerm(1).setIndex(9);
         long start = System.nanoTime();
@@ -79,7 +79,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
             return digest.digest();
         });
         for (int fault = 1; fault <= FAULTS; fault++) {
-            await().atMost(STEP)
+            await().atMost(STEP_TIMEOUT)
                     .pollInterval(Duration.ofMillis(10))
                     .failFast(() -> !raftA.snapshots().isEmpty())
                     .until(link::isBroken);
@@ -89,10 +89,10 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
             }
             link.reset(fault < FAULTS ? (fault + 1) * Link.BETWEEN_FAULTS : Long.MAX_VALUE);
         }
-        await().atMost(STEP).until(() -> last.get().state().matches("finished|failed"));
+        await().atMost(STEP_TIMEOUT).until(() -> last.get().state().matches("finished|failed"));
 
         System.out.printf(
-                "%d bytes sent for %d: %.4f times, in %d s; %s%n",
+                "sent %d bytes for a %d-byte snapshot (%.4fx) in %d s; %s%n",
                 link.bytes.get(),
                 SIZE,
                 (double) link.bytes.get() / SIZE,
@@ -105,7 +105,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
             data.transferTo(OutputStream.nullOutputStream());
         }
         assertThat(received.digest()).isEqualTo(sent.get());
-        await().atMost(STEP).until(() -> !raftB.processed().isEmpty());
+        await().atMost(STEP_TIMEOUT).until(() -> !raftB.processed().isEmpty());
         assertThat(b.deleteSnapshot(0, 1, 9)).isTrue();
         assertThat(raftB.processed()).containsExactly(message.build());
         assertThat(raftA.snapshots()).containsExactly(new SnapshotReport(Sidecars.B, SnapshotStatus.FINISH));
@@ -175,7 +175,7 @@ class SidecarLargeSnapshotIT extends SidecarFixture {
             try {
                 from = server.accept();
                 forward(from, new Socket(peerB.getHost(), peerB.getPort()));
-            } catch (IOException away) {
+            } catch (IOException e) {
                 IO.close(from);
             }
         }

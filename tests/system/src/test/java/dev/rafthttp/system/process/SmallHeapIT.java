@@ -38,7 +38,7 @@ class SmallHeapIT extends SidecarFixture {
     private static final Pattern LIMITS =
             Pattern.compile("derived from the heap of (\\d+) bytes: (\\d+) bytes per message, (\\d+) per post");
     private static final int HUGE = 100 << 20;
-    private static final int PIECE = 64 << 10;
+    private static final int CHUNK_BYTES = 64 << 10;
 
     private static final String PEER_HEADERS = "X-Server-From: b\r\nX-Server-Version: 3.6.0\r\n"
             + "X-Min-Cluster-Version: 3.0.0\r\nX-Etcd-Cluster-ID: cafe\r\nX-Raft-To: a\r\n";
@@ -82,21 +82,22 @@ class SmallHeapIT extends SidecarFixture {
     }
 
     /** Sends a POST whose body is {@code first}, zero-padded to {@code bytes}. Stops if the server rejects it. */
-    private Socket send(URI url, String path, String headers, long announced, byte[] first, int bytes)
+    private Socket send(URI url, String path, String headers, long contentLength, byte[] first, int bytes)
             throws IOException {
         Socket socket = connect(url);
         sockets.add(socket);
         socket.setSoTimeout((int) LIMIT.toMillis());
         OutputStream out = socket.getOutputStream();
         out.write(("POST " + path + " HTTP/1.1\r\nHost: localhost\r\n" + headers
-                        + "Content-Type: application/octet-stream\r\n" + "Content-Length: " + announced + "\r\n\r\n")
+                        + "Content-Type: application/octet-stream\r\n" + "Content-Length: " + contentLength
+                        + "\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII));
         try {
             out.write(first);
-            for (int sent = first.length; sent < bytes; sent += PIECE) {
-                out.write(new byte[Math.min(PIECE, bytes - sent)]);
+            for (int sent = first.length; sent < bytes; sent += CHUNK_BYTES) {
+                out.write(new byte[Math.min(CHUNK_BYTES, bytes - sent)]);
             }
-        } catch (IOException refused) {
+        } catch (IOException ignored) {
             // A response may still be readable.
         }
         return socket;
@@ -106,7 +107,7 @@ class SmallHeapIT extends SidecarFixture {
         try {
             return new Socket(InetAddress.getLoopbackAddress(), url.getPort());
         } catch (ConnectException e) {
-            throw new AssertionError("nobody listens at " + url + "; the sidecar said " + sidecar.output(), e);
+            throw new AssertionError("cannot connect to " + url + "; sidecar output: " + sidecar.output(), e);
         }
     }
 
@@ -127,12 +128,12 @@ class SmallHeapIT extends SidecarFixture {
 
     /** Returns the first 64 bytes of a message with a context of the given size. */
     private static byte[] messageHeader(int context) {
-        byte[] whole = Message.newBuilder()
+        byte[] encoded = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setContext(ByteString.copyFrom(new byte[context]))
                 .build()
                 .toByteArray();
-        return Arrays.copyOf(whole, 64);
+        return Arrays.copyOf(encoded, 64);
     }
 
     private void assertMessagesFlow() throws Exception {
@@ -153,7 +154,7 @@ class SmallHeapIT extends SidecarFixture {
     }
 
     @Test
-    void shouldRefuseWhatIsAboveALimitThatFollowsFromTheHeap() throws Exception {
+    void shouldRejectRequestsAboveHeapDerivedLimits() throws Exception {
         assertThat(frameLimit).isEqualTo(heap / 8);
         assertThat(postLimit).isEqualTo(heap / 16);
 
@@ -174,7 +175,7 @@ class SmallHeapIT extends SidecarFixture {
     }
 
     @Test
-    void shouldEndEveryExchangeWhenTheHeapIsTooSmallForAllOfThem() throws Exception {
+    void shouldTerminateAllRequestsAndRecoverWhenOverloaded() throws Exception {
         Map<String, List<Socket>> all = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             all.computeIfAbsent("post", any -> new ArrayList<>())
@@ -190,22 +191,23 @@ class SmallHeapIT extends SidecarFixture {
         }
         Map<String, Map<String, Long>> outcomes = new TreeMap<>();
         for (Map.Entry<String, List<Socket>> each : all.entrySet()) {
-            List<String> ends = new ArrayList<>();
+            List<String> statuses = new ArrayList<>();
             for (Socket socket : each.getValue()) {
                 // Complete the body in case the sidecar is still reading. The result is malformed or has no valid
                 // recipient.
                 try {
                     socket.getOutputStream().write(new byte[9]);
                     socket.shutdownOutput();
-                } catch (IOException respondedEarly) {
+                } catch (IOException ignored) {
                     // Expected if the request was already rejected.
                 }
-                ends.add(outcome(socket));
+                statuses.add(outcome(socket));
             }
             outcomes.put(
-                    each.getKey(), ends.stream().collect(Collectors.groupingBy(end -> end, Collectors.counting())));
+                    each.getKey(),
+                    statuses.stream().collect(Collectors.groupingBy(status -> status, Collectors.counting())));
         }
-        System.out.println("in a heap of " + heap + " bytes: " + outcomes);
+        System.out.println("outcomes with a heap of " + heap + " bytes: " + outcomes);
         assertThat(outcomes.values().stream().flatMap(each -> each.keySet().stream()))
                 .contains("503");
         closeSockets();

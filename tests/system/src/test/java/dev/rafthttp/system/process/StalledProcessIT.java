@@ -33,7 +33,7 @@ class StalledProcessIT extends SidecarFixture {
     }
 
     @Test
-    void shouldCarryMessagesAndStopWhenNobodyReadsStandardError() throws Exception {
+    void shouldDeliverMessagesAndExitWhenStderrIsBlocked() throws Exception {
         b(Optional.empty());
         ChildProcess sidecar = sidecar().startUnread();
         running.add(sidecar);
@@ -52,7 +52,7 @@ class StalledProcessIT extends SidecarFixture {
     }
 
     @Test
-    void shouldEndAtTheDeadlineWhenTheCommandDoesNotStop() {
+    void shouldExitAtDeadlineWhenShutdownHangs() {
         ChildProcess stuck = Jvm.main(List.of(), NeverStops.class, List.of()).start(folder.resolve("log"));
         running.add(stuck);
         await().atMost(PATIENCE).until(() -> stuck.output().contains("running"));

@@ -65,8 +65,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SecuritySettingsIT {
     private static final int MAX_MESSAGE_BYTES = 4096;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final String NOBODY = "https://127.0.0.1:1";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String UNREACHABLE_URL = "https://127.0.0.1:1";
 
     private enum Host {
         OWN_SERVER,
@@ -84,20 +84,21 @@ class SecuritySettingsIT {
         CONTEXT_MOUNTED_WITHOUT_TLS,
         CONTEXT_MOUNTED_ON_LAX_SERVER;
 
-        boolean admitsAnybody() {
+        boolean acceptsClients() {
             return compareTo(MOUNTED_WITHOUT_TLS) < 0;
         }
 
-        boolean has(Way way) {
+        boolean supports(RequestType type) {
             return switch (this) {
-                case RELAY_FRONTEND -> way == Way.POST || way == Way.SNAPSHOT || way == Way.PULL_STREAM;
-                case RELAY_UPLINK -> way != Way.PULL_STREAM;
+                case RELAY_FRONTEND ->
+                    type == RequestType.POST || type == RequestType.SNAPSHOT || type == RequestType.PULL_STREAM;
+                case RELAY_UPLINK -> type != RequestType.PULL_STREAM;
                 default -> true;
             };
         }
 
         boolean mustReject(Client client) {
-            if (!admitsAnybody()) {
+            if (!acceptsClients()) {
                 return client == Client.VALID || client == Client.OTHER_CA;
             }
             return this == CONTEXT_ON_OWN_SERVER || this == CONTEXT_MOUNTED
@@ -163,65 +164,66 @@ class SecuritySettingsIT {
         }
     }
 
-    private static Stream<Arguments> hostsAndWays() {
+    private static Stream<Arguments> hostsAndRequestTypes() {
         return Stream.of(Host.values())
-                .flatMap(host -> Stream.of(Way.values()).filter(host::has).map(way -> Arguments.of(host, way)));
+                .flatMap(host ->
+                        Stream.of(RequestType.values()).filter(host::supports).map(type -> Arguments.of(host, type)));
     }
 
     static Stream<Arguments> violations() {
-        return hostsAndWays()
+        return hostsAndRequestTypes()
                 .map(Arguments::get)
                 .flatMap(pair -> Stream.of(Client.values())
                         .filter(((Host) pair[0])::mustReject)
                         .map(client -> Arguments.of(pair[0], pair[1], client)));
     }
 
-    static Stream<Arguments> openWays() {
-        return hostsAndWays().filter(pair -> ((Host) pair.get()[0]).admitsAnybody());
+    static Stream<Arguments> allowedRequests() {
+        return hostsAndRequestTypes().filter(pair -> ((Host) pair.get()[0]).acceptsClients());
     }
 
     @ParameterizedTest
     @MethodSource("violations")
-    void shouldRejectAClientThatViolatesASetting(Host host, Way way, Client client) throws Exception {
-        Message message = message(way, 0);
+    void shouldRejectClientViolatingSecuritySetting(Host host, RequestType type, Client client) throws Exception {
+        Message message = message(type, 0);
 
-        assertThat(way.deliver(peer(host, way, client), message)).isIn(412, RawPeer.DISCONNECTED);
+        assertThat(type.deliver(peer(host, type, client), message)).isIn(412, RawPeer.DISCONNECTED);
 
         assertThat(raft.processed()).doesNotContain(message);
     }
 
     @ParameterizedTest
     @MethodSource("openWays")
-    void shouldAdmitAValidClientButOnlyWithinTheMessageLimit(Host host, Way way) throws Exception {
-        RawPeer peer = peer(host, way, Client.VALID);
-        if (way == Way.PULL_STREAM) {
-            await().atMost(PATIENCE).until(() -> way.deliver(peer, message(way, 0)) == 200);
+    void shouldAcceptValidClientAndEnforceMessageLimit(Host host, RequestType type) throws Exception {
+        RawPeer peer = peer(host, type, Client.VALID);
+        if (type == RequestType.PULL_STREAM) {
+            await().atMost(TIMEOUT).until(() -> type.deliver(peer, message(type, 0)) == 200);
             return;
         }
-        deliver(peer, way);
-        Message oversized = message(way, MAX_MESSAGE_BYTES);
+        deliver(peer, type);
+        Message oversized = message(type, MAX_MESSAGE_BYTES);
 
-        way.deliver(peer, oversized);
+        type.deliver(peer, oversized);
 
-        deliver(peer, way);
+        deliver(peer, type);
         assertThat(raft.processed()).doesNotContain(oversized);
     }
 
     /** Sends messages until one arrives, because a relay accepts a stream only once its other half is attached. */
-    private void deliver(RawPeer peer, Way way) {
+    private void deliver(RawPeer peer, RequestType type) {
         long before = indexes.get();
-        await().atMost(PATIENCE).until(() -> {
-            way.deliver(peer, message(way, 0));
+        await().atMost(TIMEOUT).until(() -> {
+            type.deliver(peer, message(type, 0));
             return raft.processed().stream().anyMatch(message -> message.getCommit() > before);
         });
     }
 
     @Test
-    void shouldPullNoMessagesFromAPeerWithoutTlsWhenCertificatesAreRequired() {
+    void shouldNotPullFromPlaintextPeerWhenCertificatesAreRequired() {
         try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
                 JettyRaftTransport plain = JettyRaftTransport.builder(B, Relays.CLUSTER)
                         .peerDialect(Dialect.ETCD)
-                        .peer(A, NOBODY)
+                        .peer(A, UNREACHABLE_URL)
                         .listen("127.0.0.1", 0)
                         .build(new RecordingCallback());
                 JettyRaftTransport mutual =
@@ -231,7 +233,7 @@ class SecuritySettingsIT {
 
             mutual.addPeer(B, plain.urls(), Dialect.ETCD);
 
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() ->
                             log.warnings().stream().anyMatch(line -> line.contains("cannot present a certificate")));
             assertThat(plain.status().peers().get(0).lanes().values()).noneMatch(lane -> lane.attached());
@@ -239,7 +241,7 @@ class SecuritySettingsIT {
     }
 
     @Test
-    void shouldRejectSettingsThatCouldNotHold() {
+    void shouldRejectUnenforceableSettings() {
         PeerTls serverOnly = PeerTls.of(own.certFile(), own.keyFile());
         JettyRaftTransport.Builder builder = JettyRaftTransport.builder(A, Relays.CLUSTER);
 
@@ -259,7 +261,7 @@ class SecuritySettingsIT {
         }
     }
 
-    private Message message(Way way, int padding) {
+    private Message message(RequestType type, int padding) {
         long index = indexes.incrementAndGet();
         Message.Builder message = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
@@ -268,7 +270,7 @@ class SecuritySettingsIT {
                 .setTerm(1)
                 .setCommit(index)
                 .setContext(ByteString.copyFrom(new byte[padding]));
-        if (way == Way.SNAPSHOT || way == Way.UPLOAD) {
+        if (type == RequestType.SNAPSHOT || type == RequestType.UPLOAD) {
             SnapshotMetadata.Builder metadata =
                     SnapshotMetadata.newBuilder().setTerm(1).setIndex(index);
             message.setType(MessageType.MsgSnap)
@@ -278,12 +280,12 @@ class SecuritySettingsIT {
     }
 
     /** Returns peer c for pull streams and peer b for all other requests. */
-    private RawPeer peer(Host host, Way way, Client client) throws Exception {
+    private RawPeer peer(Host host, RequestType type, Client client) throws Exception {
         if (!urls.containsKey(host)) {
             urls.put(host, start(host));
         }
         return new RawPeer(
-                way == Way.PULL_STREAM ? C : B,
+                type == RequestType.PULL_STREAM ? C : B,
                 urls.get(host),
                 contexts.get(client),
                 client == Client.OLD_VERSION ? "TLSv1.2" : "TLSv1.3");
@@ -309,8 +311,8 @@ class SecuritySettingsIT {
     private JettyRaftTransport.Builder member() {
         return JettyRaftTransport.builder(A, Relays.CLUSTER)
                 .maxMessageBytes(MAX_MESSAGE_BYTES)
-                .unreachableTimeout(PATIENCE)
-                .peer(B, NOBODY);
+                .unreachableTimeout(TIMEOUT)
+                .peer(B, UNREACHABLE_URL);
     }
 
     private JettyRaftTransport started(JettyRaftTransport.Builder builder) throws IOException {
@@ -324,13 +326,13 @@ class SecuritySettingsIT {
 
     private URI listen(JettyRaftTransport.Builder builder) throws IOException {
         JettyRaftTransport transport = started(builder.listen("127.0.0.1", 0));
-        transport.addPeer(C, List.of(URI.create(NOBODY)), Dialect.ETCD);
+        transport.addPeer(C, List.of(URI.create(UNREACHABLE_URL)), Dialect.ETCD);
         return transport.urls().get(0);
     }
 
     private URI mount(JettyRaftTransport.Builder builder, Optional<SSLContext> context) throws Exception {
         JettyRaftTransport transport = started(builder);
-        transport.addPeer(C, List.of(URI.create(NOBODY)), Dialect.ETCD);
+        transport.addPeer(C, List.of(URI.create(UNREACHABLE_URL)), Dialect.ETCD);
         Server server = new Server();
         SslContextFactory.Server tls = new SslContextFactory.Server();
         tls.setWantClientAuth(true);
@@ -348,14 +350,14 @@ class SecuritySettingsIT {
     }
 
     /** Starts a relay that enforces the settings, in front of a member that only requires mutual TLS. */
-    private URI relay(boolean isBesideMember) throws IOException {
+    private URI relay(boolean isUplink) throws IOException {
         URI frontendOfA = freeUrl();
         URI frontendOfB = freeUrl();
         URI frontendOfC = freeUrl();
         URI uplink = freeUrl();
         JettyRaftTransport member = started(JettyRaftTransport.builder(A, Relays.CLUSTER)
                 .tls(own)
-                .unreachableTimeout(PATIENCE)
+                .unreachableTimeout(TIMEOUT)
                 .peerDialect(Dialect.ETCD)
                 .peer(B, frontendOfB.toString())
                 .peer(C, frontendOfC.toString())
@@ -363,18 +365,18 @@ class SecuritySettingsIT {
         Relay relay = new Relay(Relays.options(
                 new Topology(
                         Relays.CLUSTER,
-                        Optional.of(A).filter(any -> isBesideMember),
-                        Optional.of(uplink).filter(any -> isBesideMember),
+                        Optional.of(A).filter(any -> isUplink),
+                        Optional.of(uplink).filter(any -> isUplink),
                         Optional.of(strict)),
                 TransportSettings.DEFAULT.with(
-                        builder -> builder.maxMessageBytes(MAX_MESSAGE_BYTES).unreachableTimeout(PATIENCE)),
+                        builder -> builder.maxMessageBytes(MAX_MESSAGE_BYTES).unreachableTimeout(TIMEOUT)),
                 Experiment.NONE,
                 Relays.member(A, frontendOfA, member.urls().get(0)),
-                Relays.member(B, frontendOfB, URI.create(NOBODY)),
+                Relays.member(B, frontendOfB, URI.create(UNREACHABLE_URL)),
                 Relays.member(C, frontendOfC, freeUrl())));
         running.push(relay);
         relay.start();
-        return isBesideMember ? uplink : frontendOfA;
+        return isUplink ? uplink : frontendOfA;
     }
 
     private static URI freeUrl() {

@@ -10,7 +10,7 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /** The request types that a peer can send. They are handwritten to bypass the checks in our own client. */
-enum Way {
+enum RequestType {
     POST {
         @Override
         int deliver(RawPeer peer, Message message) {
