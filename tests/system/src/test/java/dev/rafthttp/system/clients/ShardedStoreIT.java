@@ -99,8 +99,8 @@ class ShardedStoreIT {
         double bytes = (network.ipBytes() - firstBytes) / seconds / GROUPS;
         double heartbeats = (heartbeats() - firstHeartbeats) / seconds / GROUPS;
         System.out.printf(
-                "%d idle groups for %.0f s: %.1f IP bytes and %.1f heartbeat messages (nominally 40) per group per second;"
-                        + " %d elections at the start, %d later%n",
+                "%d idle groups for %.0f s: %.1f IP bytes and %.1f heartbeat messages (nominally 40)"
+                        + " per group per second; %d elections at the start, %d later%n",
                 GROUPS, seconds, bytes, heartbeats, elections, elections() - elections);
         assertThat(elections()).isEqualTo(elections);
         assertThat(bytes).isPositive().isLessThanOrEqualTo(200);
@@ -132,7 +132,8 @@ class ShardedStoreIT {
                                     .sum()
                             == GROUPS);
             System.out.printf(
-                    "killed the leader of %d of %d groups: all had a leader again after %.1f s (election timeout 10 to 20 s)%n",
+                    "killed the leader of %d of %d groups: all had a leader again after %.1f s"
+                            + " (election timeout 10 to 20 s)%n",
                     led, GROUPS, (System.nanoTime() - killed) / 1e9);
             // A log is compacted once it has doubled and grown by 1 MiB. Write enough that the victim needs snapshots.
             load.awaitMore(written + WRITES_PER_PHASE, RaftMember.TIMEOUT);

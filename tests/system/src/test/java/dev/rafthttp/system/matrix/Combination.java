@@ -94,7 +94,7 @@ record Combination(List<Enum<?>> values) {
             new Dimension(Codec.class, "compression"),
             new Dimension(Groups.class, "groups"),
             new Dimension(Hosting.class, "listen"),
-            new Dimension(Store.class, "snapshots"),
+            new Dimension(Store.class, "snapshotReceiver"),
             new Dimension(
                     Ends.class,
                     "maxMessageBytes",
@@ -105,13 +105,7 @@ record Combination(List<Enum<?>> values) {
                     "streamTimeout",
                     "snapshotTimeout"),
             new Dimension(
-                    Tuning.class,
-                    "snapshotRate",
-                    "heartbeatCoalescing",
-                    "proxiedStreamAge",
-                    "executor",
-                    "scheduler",
-                    "eventLoop"));
+                    Tuning.class, "snapshotRate", "heartbeatCoalescing", "proxiedStreamAge", "executor", "scheduler"));
 
     boolean has(Enum<?> value) {
         return values.contains(value);

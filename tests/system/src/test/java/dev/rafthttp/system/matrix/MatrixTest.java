@@ -34,15 +34,14 @@ class MatrixTest {
     /** Builder options that need no dimension, mapped to the reason. */
     private static final Map<String, String> NOT_INTERACTING = Map.of(
             "peer", "set in every row",
-            "peerUrls", "only advertised",
+            "advertisedUrls", "only advertised",
             "serverVersion", "only used in the version check",
-            "remotes", "only affects non-peer members",
+            "remotePolicy", "only affects non-peer members",
             "unknownTypes", "only affects message validation",
             "slowDelay", "only changes the status",
             "closeTimeout", "only bounds close",
-            "access", "only limits non-member clients",
-            "listener", "only observes",
-            "coupler", "relay SPI, covered by the relay tests");
+            "accessLimits", "only limits non-member clients",
+            "listener", "only observes");
 
     @Test
     void shouldCoverEveryBuilderOption() {
