@@ -113,7 +113,7 @@ class FileSnapshotStoreTest {
 
         receive(0xb, 8, KEY, "of b");
 
-        assertThatThrownBy(() -> receive(0xa, 7, KEY, "of a")).hasMessageStartingWith("member b has sent");
+        assertThatThrownBy(() -> receive(0xa, 7, KEY, "of a")).hasMessageEndingWith("member b already sent it");
         assertThat(store.path(KEY)).hasContent("of b");
     }
 

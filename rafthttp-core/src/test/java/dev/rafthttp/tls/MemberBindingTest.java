@@ -122,7 +122,7 @@ class MemberBindingTest {
         assertThat(binding.serverRejectionReason(certificate("10.0.0.1"), ALPHA, url))
                 .get()
                 .asString()
-                .endsWith("which has the name spiffe://example.org/alpha");
+                .endsWith("whose expected name is spiffe://example.org/alpha");
     }
 
     @Test

@@ -145,7 +145,7 @@ class SidecarArgumentsTest {
         ``                                      | missing member identity: specify --name and --initial-cluster, or
         --name=b                                | missing --initial-cluster
         --name=z --initial-cluster=a=http://a:1 | --name "z": unknown member; --initial-cluster lists a
-        --initial-cluster=a=http://a:1,b=b:2    | in "b=b:2", expected http(s)://HOST:PORT; its scheme is neither
+        --initial-cluster=a=http://a:1,b=b:2    | in "b=b:2", expected http(s)://HOST:PORT; the scheme must be http or https
         --initial-cluster=a=http://a:1,b        | in "b", expected NAME=URL
         --name=a --initial-cluster=a=http://a:1,b=http://a:1 | --initial-cluster "b=http://a:1": duplicate URL
         $LAB --member-id=1                      | --name cannot be combined with --member-id, --cluster-id or --peer
@@ -189,7 +189,7 @@ class SidecarArgumentsTest {
         $LAB_TLS $CERT --peer-cert-allowed-cn=a | --peer-cert-allowed-cn requires --peer-client-cert-auth
         $LAB_TLS $CERT --peer-crl-file=a        | --peer-crl-file requires --peer-client-cert-auth
         $LAB_TLS $CERT --peer-cert-member-name={id} | --peer-cert-member-name requires --peer-client-cert-auth
-        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b | --peer-cert-allowed-cn: allowed CNs [a, , b]
+        $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a,,b | --peer-cert-allowed-cn: allowed CNs and host names must not be empty
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=, | --peer-cert-allowed-cn
         $LAB_TLS $MUTUAL --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b | cannot be combined with --peer-cert-allowed-cn
         $LAB_TLS $MUTUAL --peer-cert-member-name=CN=etcd | --peer-cert-member-name: the name "CN=etcd" would bind a certificate to all

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** The example in docs/guides/message-formats.md for a library with its own generated classes. */
 class OwnRaftpbTest {
     private static final RaftMessage APPEND = RaftMessage.newBuilder()
-            .setType(MessageType.MsgApp)
+            .setType(Library.MessageKind.APPEND)
             .setTo(2)
             .setFrom(1)
             .setTerm(7)
@@ -24,7 +24,7 @@ class OwnRaftpbTest {
             .setCommit(39)
             .setReject(true)
             .addEntries(LogEntry.newBuilder()
-                    .setType(EntryType.EntryConfChange)
+                    .setType(Library.EntryKind.CONF_CHANGE)
                     .setTerm(7)
                     .setIndex(41)
                     .setData(ByteString.copyFromUtf8("x=1")))
