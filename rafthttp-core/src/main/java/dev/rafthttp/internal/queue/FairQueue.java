@@ -4,7 +4,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.protocol.Messages;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -32,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * rate.
  */
 public final class FairQueue {
-    /** What a message counts beside its {@linkplain Messages#weight weight}: about the heap of its objects. */
+    /** What a message counts beside its {@linkplain DecodedSize#weight weight}: about the heap of its objects. */
     private static final int MESSAGE_BYTES = 200;
 
     /** What a message counts beside its weight when flows take turns: about its framing. */
