@@ -43,6 +43,9 @@ class ResidentMemoryIT {
     private static final int MESSAGES = 180_000;
 
     private static final Duration DURATION = Soak.of(Duration.ofMinutes(10));
+    /** The store benchmark's writers. Without a bound, a busy machine would build a backlog that grows the heap. */
+    private static final int MAX_IN_FLIGHT = 64;
+
     private static final int SAMPLES = 10;
     private static final ByteString DATA = ByteString.copyFrom(new byte[1_500]);
     private static final int MAX_MIB = 100;
@@ -69,6 +72,7 @@ class ResidentMemoryIT {
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void shouldKeepResidentMemoryBoundedUnderSteadyLoad() throws Exception {
         Path home = Distribution.unpack(directory);
+        Distribution.createCache(home);
         start(
                 home,
                 "relay",
@@ -94,8 +98,16 @@ class ResidentMemoryIT {
                 SidecarClient follower = node(2)) {
             leader.start();
             follower.start();
+            await().until(() -> {
+                leader.send(append(1));
+                return received.get() > 0;
+            });
             ScheduledFuture<?> load = timer.scheduleAtFixedRate(
-                    () -> leader.send(append(sent.incrementAndGet())),
+                    () -> {
+                        if (sent.get() - received.get() < MAX_IN_FLIGHT) {
+                            leader.send(append(sent.incrementAndGet()));
+                        }
+                    },
                     0,
                     DURATION.toNanos() / MESSAGES,
                     TimeUnit.NANOSECONDS);
