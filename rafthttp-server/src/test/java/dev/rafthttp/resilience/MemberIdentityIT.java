@@ -42,7 +42,7 @@ class MemberIdentityIT {
     private static final String REFUSED = "HTTP/1.1 412 Precondition Failed";
 
     private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Queue<Message> received = new ConcurrentLinkedQueue<>();
     private final List<TestMember> members = new ArrayList<>();
@@ -195,9 +195,9 @@ class MemberIdentityIT {
         one.transport().addPeer(new MemberId(4), List.of(three.url()), dialect);
 
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(dials.warnings())
+                .untilAsserted(() -> assertThat(dials.texts())
                         .anySatisfy(line -> assertThat(line)
-                                .contains("stream to peer 4: peer 4 cannot be reached at " + three.url())
+                                .contains("peer 4 cannot be reached at " + three.url())
                                 .contains(
                                         "SANs URI:spiffe://example.org/member/3) contains neither the host 127.0.0.1 nor a"
                                                 + " URI of member 4")));

@@ -54,7 +54,7 @@ class PeerTlsIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestCa ca = new TestCa("ca");
     private final Map<Lane, Queue<Message>> received = new ConcurrentHashMap<>();
     private final List<TestMember> members = new ArrayList<>();
@@ -268,9 +268,8 @@ class PeerTlsIT {
         // As a peer that dials, as a peer that is dialled, and what the peer itself says.
         String reason = "none of the allowed CNs [one, two] is in the certificate of \"CN=three\" (serial number ";
         awaitLine(handshakes, "its certificate is not among those that are allowed (" + reason);
-        awaitLine(
-                dials, "to peer 3: peer 3 cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
-        awaitLine(dials, "to peer 1: ");
+        awaitLine(dials, "peer 3 cannot be reached at " + three.url() + ": SSLHandshakeException: " + reason);
+        awaitLine(dials, "peer 1 ");
         awaitLine(handshakes, "SANs IP:127.0.0.1, DNS:three.example.org)");
         for (int i = 0; i < 100; i++) {
             two.transport().send(TestMember.message(MessageType.MsgHeartbeat, 2, 1, i));
@@ -310,7 +309,7 @@ class PeerTlsIT {
     /** @param text without the name of the alert, with which only some JDKs begin what they say */
     private static void awaitLine(LogLines log, String text) {
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(log.warnings())
+                .untilAsserted(() -> assertThat(log.texts())
                         .extracting(line -> line.replaceAll("\\(certificate_[a-z]+\\) ", ""))
                         .anySatisfy(line -> assertThat(line).contains(text)));
     }

@@ -31,7 +31,7 @@ abstract class ProxyFixture {
     static final Duration LIMIT = Duration.ofMinutes(1);
     static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
-    final LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+    final LogLines log = LogLines.named("dev.rafthttp.internal.peer.ProxyDetector");
     private final Map<Lane, List<Message>> received = new ConcurrentHashMap<>();
     private final List<Message> apps = new ArrayList<>();
     private final List<Message> heartbeats = new ArrayList<>();

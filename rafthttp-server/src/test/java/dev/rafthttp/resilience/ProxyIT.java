@@ -28,7 +28,7 @@ class ProxyIT extends ProxyFixture {
         send(4 << 20);
 
         assertNothingLost();
-        assertThat(warnings()).singleElement().asString().contains("go in batches", "proxy_request_buffering off");
+        assertThat(warnings()).singleElement().asString().contains("sending batches", "proxy_request_buffering off");
     }
 
     @Test

@@ -19,7 +19,7 @@ class ProxyTest extends ProxyFixture {
         connect(HttpProxy.Chunked.REFUSED);
 
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(warnings()).anyMatch(line -> line.contains("go in batches")));
+                .untilAsserted(() -> assertThat(warnings()).anyMatch(line -> line.contains("sending batches")));
     }
 
     @Test
@@ -33,6 +33,6 @@ class ProxyTest extends ProxyFixture {
         assertNothingLost();
         assertThat(areAttached(true)).isTrue();
         await().untilAsserted(
-                        () -> assertThat(warnings()).singleElement().asString().contains("go in batches"));
+                        () -> assertThat(warnings()).singleElement().asString().contains("sending batches"));
     }
 }

@@ -44,7 +44,7 @@ class TlsRotationIT {
 
     private final LogLines closed = LogLines.named("dev.rafthttp.internal.jetty.TrustSweep");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
-    private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+    private final LogLines streams = LogLines.named("dev.rafthttp.internal.peer.StreamRenewer");
     private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server");
     private final SteadyLoad load = new SteadyLoad();
     private final TestCa ca = new TestCa("ca");
@@ -157,12 +157,12 @@ class TlsRotationIT {
         for (StreamType type : StreamType.values()) {
             awaitLine(
                     streams,
-                    type.label() + " stream with peer 2 again",
+                    type.label() + " stream with peer 2 using",
                     "certificate " + one + " ",
                     "peer's " + two + " ");
             awaitLine(
                     streams,
-                    type.label() + " stream with peer 1 again",
+                    type.label() + " stream with peer 1 using",
                     "certificate " + two + " ",
                     "peer's " + one + " ");
         }
@@ -265,12 +265,12 @@ class TlsRotationIT {
         second.use(wrong(kind));
 
         awaitLine(refusals, reason);
-        awaitLine(streams, "stream with peer 1 keeps its old certificates: peer 1 ", " at " + one.url());
+        awaitLine(streams, "stream with peer 1: peer 1 ", " at " + one.url());
         assertThat(areAttached(one, two) && areAttached(two, one)).isTrue();
         assertThat(one.statusOf(two.id()).activeSince()).contains(since);
 
         second.rotateLeaf();
 
-        awaitLine(streams, "stream with peer 1 again", "certificate CN=two-3 ");
+        awaitLine(streams, "stream with peer 1 using", "certificate CN=two-3 ");
     }
 }

@@ -22,7 +22,7 @@ class TwoProcessesIT {
     private static final List<Lane> LANES = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
     private final LogLines refusals = LogLines.named("dev.rafthttp.internal.server.ClusterGuard");
-    private final LogLines streams = LogLines.named("dev.rafthttp.internal.server.ServletStreamRequest");
+    private final LogLines outages = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final TestMember first = new TestMember(1, (lane, message) -> {});
     // Their hosts and URLs are the same.
     private final TestMember one = second("http://10.0.0.2:2380");
@@ -42,7 +42,7 @@ class TwoProcessesIT {
         one.close();
         other.close();
         refusals.close();
-        streams.close();
+        outages.close();
     }
 
     private boolean hasAll(TestMember member) {
@@ -97,9 +97,9 @@ class TwoProcessesIT {
 
         await().atMost(Duration.ofMinutes(1)).until(() -> !named().isEmpty());
         assertNamed();
-        // Each of them would have replaced the other's streams a hundred times by then.
+        // Without the detector they would keep replacing each other's streams.
         await().during(Duration.ofSeconds(3))
-                .until(() -> named().size() <= 3 && streams.texts().size() <= 2 * LANES.size() * 12);
+                .until(() -> named().size() <= 3 && outages.warnings().size() <= 6);
     }
 
     private List<String> named() {

@@ -40,8 +40,10 @@ final class Drain {
     /**
      * Returns when nothing is left, or the grace period is over. Then it logs what is given up, and reports
      * snapshots as failed.
+     *
+     * @return whether nothing is left
      */
-    void await(Duration grace) {
+    boolean await(Duration grace) {
         long now = System.nanoTime();
         long left = grace.toNanos() - (now - beganNanos.orElse(now));
         long end = now + Math.max(left, Math.min(grace.toNanos(), MIN_FLUSH.toNanos()));
@@ -54,12 +56,14 @@ final class Drain {
                             snapshots.inFlight(),
                             attachment.status().messages());
                     snapshots.giveUp();
-                    return;
+                    return false;
                 }
                 Thread.sleep(LOOK_EVERY_MILLIS);
             }
+            return true;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+            return false;
         }
     }
 

@@ -259,7 +259,11 @@ public final class Sidecar implements Service {
     @Override
     public void close() {
         outgoing.close();
-        drain.await(options.grace());
+        if (drain.await(options.grace())) {
+            // Before the node is detached, which peers would take for a failure.
+            api.detach();
+            transport.close();
+        }
         end();
     }
 

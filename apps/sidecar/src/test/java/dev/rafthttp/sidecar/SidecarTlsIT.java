@@ -34,7 +34,7 @@ class SidecarTlsIT extends SidecarFixture {
     private final URI secureA = secure(peerA);
     private final URI secureB = secure(peerB);
     private final LogLines handshakes = LogLines.named("dev.rafthttp.internal.server.connector.RefusedHandshakes");
-    private final LogLines dials = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+    private final LogLines dials = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final LogLines lost = LogLines.named("dev.rafthttp.internal.peer.Peer");
     private final LogLines reloads = LogLines.named("dev.rafthttp.internal.tls.TlsReloader");
     private PeerTls filesA;
@@ -181,9 +181,9 @@ class SidecarTlsIT extends SidecarFixture {
         startB(ca.mutual(folder, "b", "b.example.org"));
 
         await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(dials.warnings())
+                .untilAsserted(() -> assertThat(dials.texts())
                         .anySatisfy(line -> assertThat(line)
-                                .contains("to peer b")
+                                .contains("peer b ")
                                 .contains("No subject alternative names matching IP address 127.0.0.1 found")));
         assertThat(peerOfA()
                         .getAsJsonObject("lanes")

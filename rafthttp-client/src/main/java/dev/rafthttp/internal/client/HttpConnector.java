@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import org.eclipse.jetty.client.HttpClient;
 import org.eclipse.jetty.http.HttpScheme;
 import org.eclipse.jetty.http.HttpStatus;
+import org.jspecify.annotations.Nullable;
 
 /** Dials the streams of one peer with Jetty's client. Any thread. */
 record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeaders headers, Peer peer)
@@ -55,7 +56,7 @@ record HttpConnector(PeerEnvironment environment, HttpClient http, RequestHeader
     }
 
     @Override
-    public Optional<Object> certificates(URI url) {
+    public @Nullable Certificates certificates(URI url) {
         return ClientTls.certificates(http, url, peer.id());
     }
 

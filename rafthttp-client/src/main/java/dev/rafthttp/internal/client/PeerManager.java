@@ -334,7 +334,10 @@ public class PeerManager implements RaftTransport, StreamControl {
     public final void close() {
         // Closing calls user code, which may reenter this method.
         if (closing.compareAndSet(false, true)) {
-            runtime.runShutdown(this::shutDown);
+            runtime.runShutdown(() -> {
+                peers.finishStreams();
+                shutDown();
+            });
         }
     }
 

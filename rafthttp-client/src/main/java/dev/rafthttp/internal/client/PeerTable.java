@@ -25,7 +25,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerTable implements PeerRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTable.class);
+
+    /** How long a shutdown waits for peers to confirm the end of its streams. Writing the end is what matters. */
+    private static final long FINISH_TIMEOUT_MILLIS = 100;
 
     private final PeerEnvironment environment;
     private final TransportConfig config;
@@ -277,6 +282,18 @@ public final class PeerTable implements PeerRegistry {
     private synchronized List<PeerConnections> setReceiving(boolean value) {
         receiving = value;
         return List.copyOf(peers.values());
+    }
+
+    /** Closes the outbound streams gracefully, so that peers do not log this member's shutdown as a failure. */
+    void finishStreams() {
+        // A relay's streams must fail, so that the halves coupled with them close at once.
+        if (!environment.coupler().logsOutages()) {
+            CompletableFuture.allOf(peers.values().stream()
+                            .map(each -> each.dialers().finish())
+                            .toArray(CompletableFuture<?>[]::new))
+                    .completeOnTimeout(null, FINISH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                    .join();
+        }
     }
 
     void renewStreams(PeerTls tls) {

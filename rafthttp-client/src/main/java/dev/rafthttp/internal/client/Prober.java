@@ -55,8 +55,6 @@ final class Prober {
     private final Peer peer;
     private final BooleanSupplier isMisdirected;
 
-    private boolean lastHealthy = true;
-
     /** Since when the peer had been active at the last probe to which it responded. */
     private volatile Optional<Instant> provedSince = Optional.empty();
 
@@ -173,10 +171,6 @@ final class Prober {
         }
         boolean healthy = theirs.isPresent();
         provedSince = healthy ? peer.activeSince() : Optional.empty();
-        if (healthy != lastHealthy) {
-            lastHealthy = healthy;
-            LOG.info("peer {} at {} {} probes", peer.id(), url, healthy ? "responds to" : "does not respond to");
-        }
         if (!healthy) {
             peer.stats().probed(new ProbeStatus(false, 0, 0));
             return;

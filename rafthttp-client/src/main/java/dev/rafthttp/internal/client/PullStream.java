@@ -5,8 +5,6 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
-import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
@@ -36,7 +34,6 @@ import org.eclipse.jetty.io.Content;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * One stream of etcd's dialect, from the dial to the end: a {@code GET}, whose response carries the peer's messages to
@@ -156,10 +153,6 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
                 receiver.close(closed);
                 return;
             }
-            peer.stats()
-                    .streamLine(type)
-                    .ifPresent(
-                            end -> LOG.info("peer {} at {} sends its {} stream{}", peer.id(), url, type.label(), end));
             receiver.begin();
             listener.opened();
         } catch (RaftTransportException e) {
@@ -294,17 +287,12 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
             return;
         }
         Throwable end = cause == null ? endOf(result) : cause;
-        boolean isBroken = end instanceof CorruptFrameException || end instanceof FrameTooLargeException;
-        peer.stats()
-                .streamLine(type)
-                .ifPresent(more -> LOG.atLevel(isBroken ? Level.WARN : Level.INFO)
-                        .log(
-                                "lost the {} stream from peer {} at {}: {}{}",
-                                type.label(),
-                                peer.id(),
-                                url,
-                                end.getMessage(),
-                                more));
+        if (cause == null && result.isSucceeded()) {
+            peer.stats().closedGracefully();
+        } else if (end instanceof PeerUnreachableException && peer.inbox().isReceiving()) {
+            peer.stats().dialedStreamLost(type, end);
+        }
+        peer.stats().logInboundClosed(type, url, end);
         try {
             receiver.close(end);
         } finally {

@@ -14,7 +14,7 @@ abstract class DialFixture {
     /** Long enough that no test sees a second dial after a refusal that is retried slowly. */
     static final Duration NEVER = Duration.ofMinutes(10);
 
-    static final String DIALER = "dev.rafthttp.internal.peer.StreamDialer";
+    static final String OUTAGE_LOG = "dev.rafthttp.internal.stats.OutageLog";
 
     final Reports reports = new Reports();
     final LogLines log;

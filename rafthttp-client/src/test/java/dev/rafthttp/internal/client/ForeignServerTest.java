@@ -42,7 +42,7 @@ class ForeignServerTest extends DialFixture {
     private static final List<String> STREAMS = List.of(STREAM_MSGAPP, STREAM_MESSAGE, PULL_MSGAPP, PULL_MESSAGE);
 
     ForeignServerTest() throws IOException {
-        super(DIALER);
+        super(OUTAGE_LOG);
     }
 
     /** Redials soon, except after a permanent refusal. */

@@ -21,7 +21,7 @@ class HttpBatchesTest extends DialFixture {
     private static final String LENGTH_REQUIRED = "HTTP/1.1 411 Length Required\r\nContent-Length: 0\r\n\r\n";
 
     HttpBatchesTest() throws IOException {
-        super(DIALER);
+        super(OUTAGE_LOG);
         peer.acceptStream(Lane.MSGAPP).respond(STREAM_MESSAGE, LENGTH_REQUIRED);
     }
 
@@ -74,7 +74,7 @@ class HttpBatchesTest extends DialFixture {
         manager.send(heartbeat(1));
 
         await().until(() -> stream.messages().equals(List.of(heartbeat(1))));
-        assertThat(log.warnings()).singleElement().asString().contains("responded with 411");
+        assertThat(log.texts()).anyMatch(line -> line.contains("responded with 411"));
         assertThat(peer.requests(ECHO)).isEmpty();
     }
 }

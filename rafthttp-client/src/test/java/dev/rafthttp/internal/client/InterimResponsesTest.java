@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Any number of 1xx responses may come before the final one. */
 class InterimResponsesTest extends DialFixture {
     InterimResponsesTest() throws IOException {
-        super(DIALER);
+        super(OUTAGE_LOG);
     }
 
     static Stream<List<Integer>> statuses() {
@@ -62,7 +62,7 @@ class InterimResponsesTest extends DialFixture {
         start(config(), peer.url());
 
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
-        assertThat(log.warnings()).singleElement().asString().contains("responded with 404 \"error sender not found\"");
+        assertThat(log.texts()).anyMatch(line -> line.contains("responded with 404 \"error sender not found\""));
         assertThat(peer.requests(BATCH_MESSAGE)).isEmpty();
     }
 
@@ -91,8 +91,9 @@ class InterimResponsesTest extends DialFixture {
         start(config().dialTimeout(Duration.ofMillis(hangsUp ? 10_000 : 200)), peer.url());
 
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 2);
-        await().untilAsserted(() -> assertThat(log.warnings())
-                .anySatisfy(line -> assertThat(line)
-                        .contains("no message stream", hangsUp ? "cannot be reached" : "did not accept within")));
+        await().untilAsserted(
+                        () -> assertThat(Transports.lane(manager, Lane.MESSAGE).lastFailure())
+                                .hasValueSatisfying(failure -> assertThat(failure.reason())
+                                        .contains(hangsUp ? "cannot be reached" : "did not accept within")));
     }
 }

@@ -33,7 +33,7 @@ class PeerAwayIT {
     }
 
     @Test
-    void shouldLogFewLinesWhateverRaftSendsMeanwhile() throws Exception {
+    void shouldLogOneLineWhateverRaftSends() throws Exception {
         HttpClient http = new HttpClient();
         http.start();
         try (LogLines log = LogLines.named("dev.rafthttp")) {
@@ -60,13 +60,10 @@ class PeerAwayIT {
 
             assertThat(fixture.metrics.count("unreachable")).isGreaterThan(100);
             assertThat(log.texts())
-                    // On a busy machine, virtual time may also end dials.
-                    .hasSizeBetween(4, 6)
-                    .anySatisfy(line -> assertThat(line).startsWith("no msgapp stream to peer 2: "))
-                    .anySatisfy(line -> assertThat(line).startsWith("no message stream to peer 2: "))
-                    .anySatisfy(
-                            line -> assertThat(line).startsWith("dropped Msg").contains(" to peer 2 ("))
-                    .contains("peer 2 at " + url + " does not respond to probes");
+                    .singleElement()
+                    .asString()
+                    .startsWith("peer 2 ")
+                    .endsWith("; retrying");
         } finally {
             http.stop();
         }

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A stream of etcd's dialect that the peer does not let us read, and the dials after it. */
 class PullRefusalIT extends DialFixture {
     PullRefusalIT() throws IOException {
-        super(DIALER);
+        super(OUTAGE_LOG);
     }
 
     /** Repeats a dial soon after a failure that may pass, and not after a permanent one. */
@@ -61,9 +61,8 @@ class PullRefusalIT extends DialFixture {
         start(impatient(), peer.url());
 
         await().untilAsserted(() -> assertThat(log.texts())
-                .hasSize(2)
-                .allSatisfy(
-                        line -> assertThat(line).contains("stream to peer b2: ").contains(logged)));
+                .hasSize(1)
+                .allSatisfy(line -> assertThat(line).contains("peer b2 ").contains(logged)));
         awaitOneDialOfEachLane();
     }
 
@@ -101,7 +100,7 @@ class PullRefusalIT extends DialFixture {
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
         assertThat(log.texts())
-                .hasSize(2)
+                .hasSize(1)
                 .allSatisfy(line -> assertThat(line).contains(" responded with " + status.substring(0, 3)));
         await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
@@ -127,7 +126,7 @@ class PullRefusalIT extends DialFixture {
         await().until(() -> peer.requests(PULL_MESSAGE).size() >= 5
                 && peer.requests(PULL_MSGAPP).size() >= 5);
         // Jetty says of most of it that the response was a 400.
-        assertThat(log.texts()).hasSize(2).allSatisfy(line -> assertThat(line).contains(" stream to peer b2: "));
+        assertThat(log.texts()).hasSize(1).allSatisfy(line -> assertThat(line).contains("peer b2 "));
     }
 
     @ParameterizedTest
@@ -154,7 +153,7 @@ class PullRefusalIT extends DialFixture {
         await().until(() -> hungUp.get() == 2);
         awaitOneDialOfEachLane();
         assertThat(log.texts())
-                .hasSize(2)
+                .hasSize(1)
                 .allSatisfy(line -> assertThat(line).contains("peer b2 at " + peer.url() + " " + logged));
     }
 

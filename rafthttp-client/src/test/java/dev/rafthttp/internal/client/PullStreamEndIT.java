@@ -15,6 +15,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import dev.rafthttp.Lane;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
+import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
@@ -39,7 +40,8 @@ class PullStreamEndIT {
     private static final int REDIALS = 100;
 
     private final RecordingCallback raft = new RecordingCallback();
-    private final LogLines log = LogLines.of(PullStream.class);
+    private final LogLines log = LogLines.of(PeerStats.class);
+    private final LogLines outages = LogLines.named(DialFixture.OUTAGE_LOG);
     private final ScriptedPeer peer;
     private PeerManager manager = new SendingTransport(pullConfig().build(), raft);
 
@@ -52,6 +54,7 @@ class PullStreamEndIT {
         manager.close();
         peer.close();
         log.close();
+        outages.close();
     }
 
     private void start(TestConfig config) {
@@ -87,10 +90,7 @@ class PullStreamEndIT {
         peer.awaitResponse(lane);
 
         await().until(silent::isClosed);
-        assertThat(log.all())
-                .anySatisfy(event -> assertThat(event.getFormattedMessage())
-                        .contains("lost the " + lane.label() + " stream from peer b2 at " + peer.url())
-                        .contains("no byte for "));
+        assertThat(outages.warnings()).isNotEmpty().allMatch(line -> line.matches(".*peer b2.*(no byte|silent) for.*"));
     }
 
     @Test

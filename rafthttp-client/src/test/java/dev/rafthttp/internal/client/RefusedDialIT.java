@@ -30,7 +30,7 @@ class RefusedDialIT extends DialFixture {
     private static final String GIVEN_UP = " did not accept within (300|600|1200) ms; ";
 
     RefusedDialIT() throws IOException {
-        super(DIALER);
+        super(OUTAGE_LOG);
     }
 
     private void refuse(String status, String body) {
@@ -51,9 +51,8 @@ class RefusedDialIT extends DialFixture {
         start(config().redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER), peer.url());
 
         await().untilAsserted(() -> assertThat(log.texts())
-                .hasSize(2)
-                .allSatisfy(
-                        line -> assertThat(line).contains("stream to peer b2: ").contains(logged)));
+                .hasSize(1)
+                .allSatisfy(line -> assertThat(line).contains("peer b2 ").contains(logged)));
         // Were it retried at the pace of others, a thousand dials would have come within this time.
         await().during(Duration.ofMillis(500))
                 .until(() -> peer.requests(STREAM_MESSAGE).size() == 1);
@@ -77,9 +76,9 @@ class RefusedDialIT extends DialFixture {
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 5
                 && peer.requests(STREAM_MSGAPP).size() >= 5);
         assertThat(log.texts())
-                .hasSize(2)
+                .hasSize(1)
                 .allSatisfy(line -> assertThat(line)
-                        .endsWith(" responded with " + status.substring(0, 3) + " \"" + body + "\"; dialling again"));
+                        .endsWith(" responded with " + status.substring(0, 3) + " \"" + body + "\"; retrying"));
         // Reports have threads of their own.
         await().until(() -> reports.unreachable().contains(REMOTE));
         assertThat(reports.removals()).isEmpty();
@@ -108,31 +107,31 @@ class RefusedDialIT extends DialFixture {
         start(config().redial(Duration.ofMillis(1), Duration.ofMillis(1), NEVER), peer.url());
 
         await().untilAsserted(() -> assertThat(log.texts())
-                .hasSize(2)
+                .hasSize(1)
                 .allSatisfy(line -> assertThat(line).contains("belongs to another cluster, dead")));
     }
 
     @Test
-    void shouldLogEveryChangeOfTheRefusalWhenItChanges() {
-        peer.on(
-                STREAM_MESSAGE,
-                (headers, in, out) ->
-                        out.write(ReceivedHeaders.ascii(refusal("404 Not Found", "error sender not found"))));
+    void shouldLogNewRejectionWithoutSecondWarning() {
+        refuse("404 Not Found", "error sender not found");
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url());
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
 
-        peer.on(STREAM_MESSAGE, (headers, in, out) -> out.write(ReceivedHeaders.ascii(refusal("503 Not Now", ""))));
+        refuse("400 Bad Request", "invalid from");
 
-        await().untilAsserted(() -> assertThat(log.texts().stream().filter(line -> line.startsWith("no message")))
+        await().untilAsserted(() -> assertThat(log.texts())
                 .satisfiesExactly(
                         line -> assertThat(line).contains("responded with 404"),
-                        line -> assertThat(line).contains("responded with 503")));
+                        line -> assertThat(line).contains("responded with 400")));
+        assertThat(log.warnings()).hasSize(1);
     }
 
     @Test
     void shouldLogEachUrlOnceWhenSeveralRefuse() throws IOException {
         refuse("404 Not Found", "error sender not found");
         try (ScriptedPeer other = ScriptedPeer.listening()) {
+            other.respond(STREAM_MESSAGE, refusal("404 Not Found", "error sender not found"));
+            other.respond(STREAM_MSGAPP, refusal("404 Not Found", "error sender not found"));
             start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), peer.url(), other.url());
 
             await().until(() -> other.requests(STREAM_MESSAGE).size() >= 4
@@ -140,7 +139,7 @@ class RefusedDialIT extends DialFixture {
         }
 
         assertThat(log.texts().stream().filter(line -> line.contains("responded with")))
-                .hasSize(4);
+                .hasSize(2);
     }
 
     @Test
@@ -154,15 +153,15 @@ class RefusedDialIT extends DialFixture {
 
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 5
                 && peer.requests(STREAM_MSGAPP).size() >= 5);
-        assertThat(log.texts()).hasSize(2);
+        assertThat(log.texts()).hasSize(1);
     }
 
     @Test
     void shouldLogOnceWhenNobodyListens() {
         start(config().redial(Duration.ofMillis(10), Duration.ofMillis(20), NEVER), NOWHERE);
 
-        await().untilAsserted(() -> assertThat(log.texts()).hasSize(2));
-        await().during(Duration.ofMillis(300)).until(() -> log.texts().size() == 2);
+        await().untilAsserted(() -> assertThat(log.texts()).hasSize(1));
+        await().during(Duration.ofMillis(300)).until(() -> log.texts().size() == 1);
         assertThat(log.texts())
                 .allSatisfy(line -> assertThat(line)
                         .contains("peer b2 cannot be reached at http://127.0.0.1:9")
@@ -281,11 +280,7 @@ class RefusedDialIT extends DialFixture {
         int dials = peer.requests(STREAM_MESSAGE).size();
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= dials + 2);
         await("four times as much, and no more").until(() -> lastFailure().endsWith(" 1200 ms"));
-        assertThat(log.texts())
-                .as("the time is no news")
-                // On a busy machine a dial of the other lane may take too long as well.
-                .filteredOn(line -> line.startsWith("no message stream ") && line.contains(" did not accept within "))
-                .hasSize(1);
+        assertThat(log.texts()).hasSize(1);
     }
 
     @Test
@@ -297,10 +292,7 @@ class RefusedDialIT extends DialFixture {
         start(config().dialTimeout(Duration.ofMillis(300)), peer.url());
 
         await().until(() -> peer.requests(STREAM_MESSAGE).size() >= 3);
-        assertThat(log.texts())
-                .anySatisfy(line -> assertThat(line)
-                        .startsWith("no message stream to peer b2: ")
-                        .containsPattern(GIVEN_UP + "dialling again$"));
+        assertThat(lastFailure() + "; ").containsPattern(GIVEN_UP);
     }
 
     @Test

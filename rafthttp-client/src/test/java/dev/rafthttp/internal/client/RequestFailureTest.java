@@ -104,14 +104,14 @@ class RequestFailureTest {
     @FieldSource("FAILURES")
     void shouldDialAgainWhenADialThrows(Throwable failure) {
         RequestHeaders headers = new RequestHeaders(environment, UUID.randomUUID());
-        try (LogLines log = LogLines.named(DialFixture.DIALER)) {
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer")) {
             new Dialers(environment, new HttpConnector(environment, throwing(failure), headers, peer), peer).start();
             assertThat(requests).hasValue(2);
 
             fixture.scheduler.advance(environment.config().timers().redial().max());
 
             assertThat(requests).hasValueGreaterThanOrEqualTo(4);
-            assertThat(log.texts()).contains("the message stream to peer b2 could not be dialled");
+            assertThat(log.texts()).contains("unexpected error while dialing the message stream to peer b2");
         }
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** A member with {@link Checksums#ON} sends nothing without checksums. */
 class RequiredChecksumsTest extends DialFixture {
     RequiredChecksumsTest() throws IOException {
-        super(DIALER);
+        super(OUTAGE_LOG);
     }
 
     @Test
@@ -55,7 +55,7 @@ class RequiredChecksumsTest extends DialFixture {
         start(config().checksums(Checksums.ON), peer.url());
 
         await().untilAsserted(() ->
-                assertThat(log.warnings()).anyMatch(line -> line.contains("accepted the stream without them")));
+                assertThat(log.texts()).anyMatch(line -> line.contains("accepted the stream without them")));
         assertThat(lane(manager, Lane.MESSAGE).attached()).isFalse();
     }
 }

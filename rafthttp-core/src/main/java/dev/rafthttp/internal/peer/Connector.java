@@ -6,6 +6,7 @@ import java.net.URI;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The network, as the dialers of one peer see it. The client module implements it over HTTP. No method blocks. */
 public interface Connector {
@@ -35,8 +36,11 @@ public interface Connector {
     /** Tries whether a stream would pass, without touching those that are open. The result is given once. */
     void tryStream(URI url, Consumer<Passage> result);
 
-    /** The certificates with which a new connection would begin: equal as long as they are the same. Empty without TLS. */
-    Optional<Object> certificates(URI url);
+    /** The certificates of both ends of a connection. Instances are equal if the certificates are. */
+    interface Certificates {}
+
+    /** Returns the certificates that a new connection would use; null without TLS. */
+    @Nullable Certificates certificates(URI url);
 
     /** Asks the peer, over a new connection, whether it accepts these certificates; the result is its refusal, if any. */
     void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result);

@@ -5,6 +5,7 @@ import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.util.Mailbox;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** The dialers of a peer's two lanes. Any thread; each method that changes something posts an event to the peer's mailbox. */
@@ -43,22 +44,25 @@ public final class Dialers {
     }
 
     /**
-     * Opens a stream again that began with other certificates than new connections do. Only one at a time, so that the peer always
-     * has the other one. To be called again and again.
+     * Reopens a stream whose certificates are outdated. Only one lane is renewed at a time, so call this periodically.
      *
-     * @param within after a random part of this time, so that the streams of many peers are not opened together
+     * @param maxDelay bounds a random delay that spreads out the renewals of many peers
      */
-    public void renew(Duration within) {
+    public void renew(Duration maxDelay) {
         mailbox.execute(() -> {
-            lanes.forEach(StreamDialer::renewServedIfOutdated);
-            if (lanes.stream().noneMatch(StreamDialer::isRenewing)) {
-                for (StreamDialer lane : lanes) {
-                    if (lane.renewIfOutdated(within)) {
-                        return;
-                    }
+            for (StreamDialer lane : lanes) {
+                if (lanes.stream().noneMatch(StreamDialer::isInTransition)) {
+                    lane.renewIfOutdated(maxDelay);
                 }
             }
         });
+    }
+
+    /** Stops dialing and closes the outbound streams gracefully, so that the peer can tell a shutdown from a crash. */
+    public CompletableFuture<Void> finish() {
+        CompletableFuture<Void> finished = new CompletableFuture<>();
+        mailbox.execute(() -> lanes.get(0).finish().runAfterBoth(lanes.get(1).finish(), () -> finished.complete(null)));
+        return finished;
     }
 
     /** Whether the last dial of a lane reached another server than the peer. */

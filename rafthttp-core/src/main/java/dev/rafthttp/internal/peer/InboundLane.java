@@ -170,7 +170,7 @@ public final class InboundLane {
             return;
         }
         lastDial = dial;
-        stats.accepted();
+        stats.accepted(type);
         StreamReceiver old = current;
         current = receiver;
         if (old != null) {

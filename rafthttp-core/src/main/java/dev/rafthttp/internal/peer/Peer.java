@@ -100,7 +100,6 @@ public final class Peer {
         this.stats = new PeerStats(
                 config,
                 id,
-                this.urls::urls,
                 dialect,
                 environment.listeners(),
                 environment.reports(),

@@ -4,431 +4,222 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.net.UrlHost;
-import dev.rafthttp.internal.peer.Connector.Passage;
-import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.peer.Dial.State;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.relay.RefusalResponse;
 import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.FatalErrors;
-import dev.rafthttp.internal.util.LogLimiter;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.net.URI;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * Keeps a stream open for one lane of one peer. In the push dialect the stream carries this member's messages, in etcd's dialect
- * the peer's. The dialer dials, and dials again whenever the stream has ended. In a relay the coupler decides when to dial.
- *
- * <p>Called in the peer's mailbox, which owns the state.
- *
- * <h2>Proxies</h2>
- *
- * If a push stream is not accepted and no member has said why, the same dial goes on with {@linkplain BatchSender finite posts}, and
- * messages wait meanwhile. While those are in use, and when a stream has passed a proxy, the dialer tries whether streams pass, and
- * changes between the two without a loss. A stream that passes a proxy is also renewed before the proxy would end it.
- *
- * <h2>Renewal</h2>
- *
- * A stream is opened again if new connections to the peer begin with other certificates, or if TLS will soon update its keys.
- * Nothing is lost by that, and no message overtakes another:
- *
- * <ul>
- *   <li>In the push dialect this member first verifies that the peer accepts the certificates. Then it ends the body of the stream.
- *       The peer takes all of it, and ends its response. Then the next stream is dialled. Messages wait meanwhile.
- *   <li>In etcd's dialect only the peer can end its stream without a loss, and it does so when it accepts another one. So this
- *       member dials the other stream first, and reads the old one to its end before it reads the new one. etcd never does that,
- *       so this member also finishes the stream that it serves; docs/adr/0006.
- * </ul>
- *
- * If the peer does not respond or accept that, the present stream stays.
+ * Keeps one stream of a peer open, redialing with backoff. In the push dialect the stream carries this member's messages; in etcd's
+ * dialect, the peer's. The peer's mailbox owns the state.
  */
 final class StreamDialer {
-
     private static final Logger LOG = LoggerFactory.getLogger(StreamDialer.class);
 
-    /** The longest that a dial may take, in dial timeouts. By default that is 4 s, so that a peer that moved is found within 5 s. */
-    private static final int MAX_PATIENCE = 4;
+    /** Limits a dial to 4 s by default, so that a peer that has moved is found within 5 s. */
+    private static final int MAX_TIMEOUT_MULTIPLIER = 4;
 
-    /** Lines per outage. More reasons tell nothing new, and a peer may word each of its responses in another way. */
-    private static final int MAX_LOGGED_REFUSALS = 6;
+    /** How long to use an advertised URL before retrying the configured ones. Most members catch up sooner. */
+    private static final long URL_FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** How long a stream stays at an advertised URL before the configured ones are retried. Most members catch up sooner. */
-    private static final long FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-    /** The pause between two trials of a stream doubles up to the longest. To correct a proxy takes a person minutes. */
-    private static final long FIRST_TRIAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
-
-    private static final long MAX_TRIAL_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(4);
-
-    private static final Pattern MILLIS = Pattern.compile("\\d{1,19} ms");
+    /** What happens when the current dial ends. */
+    private enum Mode {
+        REDIAL,
+        /** Nothing, because the relay's coupler requests each dial. */
+        ON_REQUEST,
+        /** One more dial, which the coupler has requested. */
+        REQUESTED,
+        CLOSED
+    }
 
     private final PeerEnvironment environment;
-    private final TransportConfig config;
+    private final Timers timers;
     private final Connector connector;
     private final Peer peer;
     private final StreamType type;
-    private final boolean byItself;
     private final Backoff backoff;
-    private final ProxiedStreamAge proxiedAge;
-    private final LogLimiter notRenewedLog;
-    private final Set<String> loggedRefusals = new HashSet<>();
+    private final ProxyDetector proxies;
+    private final StreamRenewer renewer;
 
-    /** The stream that is dialled or open; null between two. */
-    private @Nullable Attempt current;
+    private Mode mode;
+    private @Nullable Dial current;
+    private Cancellable redialTimer = Cancellable.NONE;
 
-    /** Whether a dial follows the end of the current stream. */
-    private boolean wanted;
+    /** Doubles after a dial times out. With a fixed timeout, an overloaded peer would only accept dials that were already aborted. */
+    private int timeoutMultiplier = 1;
 
-    private boolean closed;
-    private boolean renewing;
-    private Cancellable redial = Cancellable.NONE;
-
-    /** Whether the next dial begins with finite posts. */
-    private boolean prefersBatches;
-
-    /** What the log has last said about streams to the peer. */
-    private Passage loggedPassage = Passage.CLEAR;
-
-    private long nextTrialNanos;
-    private long trialPauseNanos = FIRST_TRIAL_PAUSE_NANOS;
-
-    /**
-     * How long the next dial may take, in dial timeouts. It doubles when a dial has used up its time. A busy peer accepts late; if
-     * each dial were given up after the same time, the peer would only ever accept dials that were given up already.
-     */
-    private int patience = 1;
-
-    /** With which the first dial began; empty without TLS. */
-    private Optional<Object> firstCertificates = Optional.empty();
-
-    /** With which the last stream began that the peer has accepted. */
-    private Optional<Object> acceptedCertificates = Optional.empty();
-
-    /** For which the stream that the peer dials was renewed last. */
-    private Optional<Object> servedCertificates = Optional.empty();
-
-    /** Whether the last dial reached another server than the peer. Also read by the prober. */
-    private volatile boolean misdirected;
+    private volatile boolean isMisdirected;
 
     StreamDialer(PeerEnvironment environment, Connector connector, Peer peer, StreamType type) {
         this.environment = environment;
-        this.config = environment.config();
+        this.timers = environment.config().timers();
         this.connector = connector;
         this.peer = peer;
         this.type = type;
-        this.byItself = environment.coupler().dialsByItself(peer.id(), type);
-        // WIRE: in etcd's dialect the pause is the same each time. Jitter takes up to half.
-        long pull = config.timers().redial().pull().multipliedBy(2).toNanos();
-        this.backoff = peer.dialect() == Dialect.PUSH
-                ? new Backoff(
-                        config.timers().redial().min().toNanos(),
-                        config.timers().redial().max().toNanos(),
-                        environment.random())
-                : new Backoff(pull, pull, environment.random());
-        this.nextTrialNanos = environment.scheduler().nanoTime();
-        this.proxiedAge =
-                new ProxiedStreamAge(config.timers().proxiedStreamAge().toNanos());
-        this.notRenewedLog = new LogLimiter(environment.scheduler()::nanoTime);
+        this.mode = environment.coupler().dialsByItself(peer.id(), type) ? Mode.REDIAL : Mode.ON_REQUEST;
+        // Jitter halves a delay at most, so etcd's dialect never redials faster than etcd does.
+        long min = peer.dialect() == Dialect.PUSH
+                ? timers.redial().min().toNanos()
+                : 2 * timers.redial().pull().toNanos();
+        this.backoff = new Backoff(min, Math.max(min, timers.redial().max().toNanos()), environment.random());
+        this.proxies = new ProxyDetector(environment, connector, peer.id(), type);
+        this.renewer = new StreamRenewer(environment, connector, peer, type, this::dialSuccessor);
     }
 
-    /** Begins to dial, unless the coupler decides when. */
+    /** Starts dialing, unless the coupler requests each dial. */
     void start() {
-        if (byItself) {
+        if (mode == Mode.REDIAL) {
             dial();
         }
     }
 
-    /** Dials. If there is a stream or a dial already, dials after its end. */
+    /** Dials now, or after the current dial ends. */
     void dial() {
-        wanted = current != null;
-        // In etcd's dialect the dialed stream carries the peer's messages.
-        if (current == null
-                && !closed
+        if (current != null) {
+            mode = mode == Mode.ON_REQUEST ? Mode.REQUESTED : mode;
+        } else if (mode != Mode.CLOSED
                 && (peer.dialect() == Dialect.PUSH || peer.inbox().isReceiving())) {
-            redial.cancel();
-            begin(new Attempt(peer.urls().pick(), prefersBatches, null));
+            redialTimer.cancel();
+            open(newCurrent(peer.urls().pick(), proxies.usesBatches()), this::onRejected);
         }
     }
 
-    private void begin(Attempt attempt) {
-        current = attempt;
-        attempt.turn.complete(null);
-        attempt.open();
+    private Dial newCurrent(URI url, boolean isBatched) {
+        Dial dial = new Dial(url, isBatched, environment.scheduler(), peer.mailbox());
+        dial.turn.complete(null);
+        current = dial;
+        return dial;
     }
 
-    private Cancellable after(long nanos, Runnable event) {
-        return environment.scheduler().schedule(() -> peer.mailbox().execute(event), nanos);
-    }
-
-    /** A stream that a proxy may have blocked: why it was refused, and how long that took. */
-    private record Blocked(RaftTransportException cause, long tookNanos) {}
-
-    /** One dial, and the stream that it opens. */
-    private final class Attempt implements DialledStream.Listener {
-
-        private final URI url;
-        private final boolean isBatched;
-
-        /** The stream that was refused earlier in the same dial, and why; null if there is none. */
-        private final @Nullable Blocked blocked;
-
-        private final long startNanos = environment.scheduler().nanoTime();
-        private Optional<Object> certificates = Optional.empty();
-
-        /** The names by which the peer's certificate is checked. */
-        private final List<String> names;
-
-        private final CompletableFuture<Void> turn = new CompletableFuture<>();
-        private @Nullable DialledStream stream;
-        private Cancellable deadline = Cancellable.NONE;
-        private long openedNanos;
-        private final List<Cancellable> timers = new ArrayList<>();
-        private boolean isOpen;
-        private boolean isOver;
-        private boolean isAbandoned;
-        private boolean isNearKeyLimit;
-
-        /** In the push dialect: whether the stream was finished, so that the next is dialled without a pause. */
-        private boolean isFinished;
-
-        /** In etcd's dialect: the stream that was dialled to replace this one. Also read by the stream's reader. */
-        private volatile @Nullable Attempt successor;
-
-        Attempt(URI url, boolean isBatched, @Nullable Blocked blocked) {
-            this.url = url;
-            this.isBatched = isBatched;
-            this.blocked = blocked;
-            this.names = namesAt(url);
-        }
-
-        void open() {
-            try {
-                certificates = connector.certificates(url);
-                if (firstCertificates.isEmpty()) {
-                    firstCertificates = certificates;
-                }
-
-                DialledStream dialled =
-                        isBatched ? connector.newBatches(type, url, this) : connector.newStream(type, url, this, turn);
-                stream = dialled;
-                long limit = peer.stats()
-                        .detector()
-                        .dialNanos(config.timers().dialTimeout().toNanos() * patience);
-                deadline = after(limit, () -> dialled.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(limit)));
-                dialled.open();
-            } catch (RuntimeException | Error e) {
-                FatalErrors.report(e);
-                LOG.error("the {} stream to peer {} could not be dialled", type.label(), peer.id(), e);
-                refused(new PeerUnreachableException(
-                        "peer " + peer.id() + " was not dialled: " + Failures.brief(e), e));
-            }
-        }
-
-        void close(Throwable cause) {
-            isAbandoned = true;
-            if (stream != null) {
-                stream.close(cause);
-            }
-        }
-
-        /** In the push dialect: ends the stream without a loss. The next one is dialled at once. */
-        void finish() {
-            isFinished = true;
-            Objects.requireNonNull(stream).finish();
-        }
-
-        boolean isProxied() {
-            return stream != null && stream.isProxied();
-        }
-
-        /** Runs an event later, unless the stream has ended by then. */
-        void later(long nanos, Runnable event) {
-            timers.add(environment.scheduler().schedule(() -> post(event), nanos));
-        }
-
-        private void post(Runnable event) {
-            peer.mailbox().execute(() -> {
-                if (!isOver) {
-                    event.run();
-                }
-            });
-        }
-
-        private void postEnd(Runnable event) {
-            post(() -> {
-                isOver = true;
-                deadline.cancel();
-                timers.forEach(Cancellable::cancel);
-                event.run();
-            });
-        }
-
-        @Override
-        public void opened() {
-            post(() -> onOpened(this));
-        }
-
-        @Override
-        public void lost() {
-            postEnd(() -> onLost(this));
-        }
-
-        @Override
-        public void refused(RaftTransportException cause) {
-            postEnd(() -> onRefused(this, cause));
-        }
-
-        @Override
-        public void nearKeyLimit() {
-            post(() -> {
-                isNearKeyLimit = true;
-                renewIfOutdated(Duration.ZERO);
-            });
-        }
-
-        @Override
-        public boolean hasSuccessor() {
-            return successor != null;
-        }
-    }
-
-    private void onOpened(Attempt attempt) {
-        attempt.isOpen = true;
-        attempt.deadline.cancel();
-        renewing = false;
-        misdirected = false;
-        if (acceptedCertificates.isPresent() && !acceptedCertificates.equals(attempt.certificates)) {
-            LOG.info(
-                    "opened the {} stream with peer {} again, with {}",
-                    type.label(),
-                    peer.id(),
-                    attempt.certificates.orElse("no certificates"));
-        }
-        acceptedCertificates = attempt.certificates;
-        attempt.openedNanos = environment.scheduler().nanoTime();
-        prefersBatches = attempt.isBatched;
-        peer.urls().reached(attempt.url);
-        if (peer.dialect() == Dialect.PUSH && !peer.urls().urls().contains(attempt.url)) {
-            limitFallback(attempt);
-        }
-        if (attempt.isProxied()) {
-            long maxAgeNanos = proxiedAge.maxNanos(attempt.openedNanos);
-            // Not both lanes at the same moment.
-            attempt.later(maxAgeNanos - environment.random().nextLong(maxAgeNanos / 5 + 1), attempt::finish);
-        }
-        if (attempt.isBatched || attempt.isProxied()) {
-            scheduleTrial(attempt);
-        } else {
-            // No proxy is known. If a later dial is only slow, the next trial must not be minutes away.
-            nextTrialNanos = attempt.openedNanos;
-            trialPauseNanos = FIRST_TRIAL_PAUSE_NANOS;
-            logPassage(attempt, Passage.CLEAR);
-        }
-    }
-
-    private void limitFallback(Attempt attempt) {
-        LOG.warn(
-                "peer {} is unreachable at {}; opened the {} stream at its advertised URL {}",
-                peer.id(),
-                peer.urls().urls(),
-                type.label(),
-                attempt.url);
-        attempt.later(FALLBACK_NANOS, () -> {
-            if (!peer.urls().urls().contains(attempt.url)) {
-                peer.urls().unreachable(attempt.url);
-                attempt.finish();
+    private void dialSuccessor(Dial old, Consumer<RaftTransportException> failed) {
+        Dial next = new Dial(peer.urls().pick(), false, environment.scheduler(), peer.mailbox());
+        old.successor = next;
+        open(next, (dial, last, cause) -> {
+            if (dial.equals(current)) {
+                onRejected(dial, last, cause);
+            } else {
+                old.successor = null;
+                failed.accept(cause);
             }
         });
     }
 
-    // Proxies.
-
-    private void scheduleTrial(Attempt attempt) {
-        attempt.later(nextTrialNanos - environment.scheduler().nanoTime(), () -> {
-            nextTrialNanos = environment.scheduler().nanoTime() + trialPauseNanos;
-            trialPauseNanos = Math.min(2 * trialPauseNanos, MAX_TRIAL_PAUSE_NANOS);
-            connector.tryStream(attempt.url, passage -> attempt.post(() -> onTrial(attempt, passage)));
-        });
+    private interface RejectionHandler {
+        void rejected(Dial dial, State last, RaftTransportException cause);
     }
 
-    private void onTrial(Attempt attempt, Passage passage) {
-        if (passage != Passage.UNKNOWN) {
-            logPassage(attempt, passage);
-            prefersBatches = passage != Passage.CLEAR;
-        }
-        if (prefersBatches != attempt.isBatched) {
-            attempt.finish();
-        } else if (attempt.isBatched) {
-            attempt.timers.clear();
-            scheduleTrial(attempt);
+    private void open(Dial dial, RejectionHandler handler) {
+        DialledStream.Listener listener = new DialledStream.Listener() {
+            @Override
+            public void opened() {
+                dial.post(() -> onOpened(dial));
+            }
+
+            @Override
+            public void lost() {
+                dial.end(last -> onLost(dial, last == State.FINISHING));
+            }
+
+            @Override
+            public void refused(RaftTransportException cause) {
+                dial.end(last -> {
+                    if (mode != Mode.CLOSED) {
+                        handler.rejected(dial, last, cause);
+                    }
+                });
+            }
+
+            @Override
+            public void nearKeyLimit() {
+                dial.post(() -> renewer.nearKeyLimit(dial));
+            }
+
+            @Override
+            public boolean hasSuccessor() {
+                return dial.successor != null;
+            }
+        };
+        try {
+            dial.peerNames = expectedNames(dial.url);
+            dial.certificates = connector.certificates(dial.url);
+            renewer.dialing(dial);
+            DialledStream stream = dial.isBatched
+                    ? connector.newBatches(type, dial.url, listener)
+                    : connector.newStream(type, dial.url, listener, dial.turn);
+            dial.stream = stream;
+            long timeout =
+                    peer.stats().detector().dialNanos(timers.dialTimeout().toNanos() * timeoutMultiplier);
+            dial.schedule(timeout, () -> {
+                if (dial.state == State.DIALING) {
+                    stream.dialTimedOut(TimeUnit.NANOSECONDS.toMillis(timeout));
+                }
+            });
+            stream.open();
+        } catch (RuntimeException | Error e) {
+            FatalErrors.report(e);
+            LOG.error("unexpected error while dialing the {} stream to peer {}", type.label(), peer.id(), e);
+            listener.refused(
+                    new PeerUnreachableException("cannot dial peer " + peer.id() + ": " + Failures.brief(e), e));
         }
     }
 
-    /** One line per peer and change: both lanes take the same way. */
-    private void logPassage(Attempt attempt, Passage passage) {
-        if (passage == loggedPassage || type != StreamType.MESSAGE) {
+    private void onOpened(Dial dial) {
+        if (dial.state != State.DIALING) {
             return;
         }
-        loggedPassage = passage;
-        if (passage == Passage.CLEAR) {
-            LOG.info("streams to peer {} at {} pass again", peer.id(), attempt.url);
-            return;
-        }
-        LOG.warn(
-                "messages to peer {} at {} go in batches of finite posts, because a proxy {}",
-                peer.id(),
-                attempt.url,
-                passage == Passage.DELAYED
-                        ? "delays the chunks of a stream. HAProxy needs: option http-no-delay"
-                        : "buffers a stream, or does not respond before the end of its request. nginx needs: proxy_http_version 1.1; proxy_request_buffering off; client_max_body_size 0. Apache httpd cannot pass a stream");
-    }
-
-    private void learnMaxAge(Attempt ended) {
-        long now = environment.scheduler().nanoTime();
-        long age = now - ended.openedNanos;
-        if (ended.isFinished) {
-            proxiedAge.renewed(age);
-        } else if (proxiedAge.lost(age, now)) {
-            LOG.info(
-                    "a proxy seems to end the {} stream to peer {} after {} ms; renewing it earlier",
-                    type.label(),
-                    peer.id(),
-                    TimeUnit.NANOSECONDS.toMillis(age));
+        dial.state = State.OPEN;
+        dial.openedNanos = environment.scheduler().nanoTime();
+        isMisdirected = false;
+        peer.urls().reached(dial.url);
+        renewer.opened(dial);
+        proxies.opened(dial);
+        if (peer.dialect() == Dialect.PUSH && !isConfigured(dial.url)) {
+            LOG.atLevel(type == StreamType.MESSAGE ? Level.WARN : Level.DEBUG)
+                    .log(
+                            "peer {} is unreachable at {}; using its advertised URL {}",
+                            peer.id(),
+                            peer.urls().urls(),
+                            dial.url);
+            dial.schedule(URL_FALLBACK_NANOS, () -> {
+                if (!isConfigured(dial.url)) {
+                    peer.urls().unreachable(dial.url);
+                    dial.finish();
+                }
+            });
         }
     }
 
-    // Ends.
-
-    private void onLost(Attempt attempt) {
-        if (attempt.isProxied()) {
-            learnMaxAge(attempt);
+    private void onLost(Dial dial, boolean isGraceful) {
+        long age = environment.scheduler().nanoTime() - dial.openedNanos;
+        proxies.ended(dial, age, isGraceful);
+        // A peer that accepts streams and closes them at once must not defeat the backoff.
+        if (isGraceful || age >= timers.redial().max().toNanos()) {
+            backoff.reset();
         }
-        loggedRefusals.clear();
-        backoff.reset();
-        // A peer that has just ended a stream properly is alive, and a dial that is given up drops the messages that
-        // wait.
-        patience = attempt.isFinished ? MAX_PATIENCE : Math.max(1, patience / 2);
-        Attempt successor = attempt.successor;
+        // After a graceful close the peer is known to be alive, and a timeout would drop the queued messages.
+        timeoutMultiplier = isGraceful ? MAX_TIMEOUT_MULTIPLIER : Math.max(1, timeoutMultiplier / 2);
+        Dial successor = dial.successor;
         if (successor == null) {
-            idle(attempt.isFinished ? 0 : backoff.nextNanos());
+            redialAfter(isGraceful ? 0 : backoff.nextNanos());
         } else {
             current = successor;
             closeIfMoved();
@@ -436,224 +227,133 @@ final class StreamDialer {
         }
     }
 
-    private void onRefused(Attempt attempt, RaftTransportException cause) {
-        if (closed) {
+    /** Retries with batches if a proxy may have blocked the stream. Messages stay queued meanwhile. */
+    private void onRejected(Dial dial, State last, RaftTransportException cause) {
+        long elapsed = environment.scheduler().nanoTime() - dial.startNanos;
+        if (last == State.ABORTED || dial.stream == null || !dial.stream.mayBeBlockedByProxy()) {
+            proxies.rejected(cause);
+            onFailed(dial.url, last, cause, elapsed);
             return;
         }
-        if (current != null && attempt.equals(current.successor)) {
-            current.successor = null;
-            notRenewed(cause);
-            return;
-        }
-        long took = environment.scheduler().nanoTime() - attempt.startNanos;
-
-        if (!attempt.isAbandoned && attempt.stream != null && attempt.stream.mayBeBlockedByProxy()) {
-            begin(new Attempt(attempt.url, true, new Blocked(cause, took)));
-            return;
-        }
-        RefusalResponse response = cause.getCause() instanceof RefusalResponse given ? given : null;
-        boolean isMembersReason = response != null && isMembersReason(response);
-        if (response != null && !isMembersReason && !Refusal.meansUnavailable(response.status())) {
-            // It may no longer know batches, and need not name its cluster when it does not know a path.
-            prefersBatches = false;
-        }
-        Blocked first = attempt.blocked;
-        if (first == null || isMembersReason || cause instanceof IncompatibleVersionException) {
-            dialFailed(attempt, cause, took);
-        } else {
-            dialFailed(attempt, first.cause, first.tookNanos);
-        }
+        open(newCurrent(dial.url, true), (batches, lastOfBatches, batchCause) -> {
+            proxies.rejected(batchCause);
+            if (ProxyDetector.isRejectedByMember(batchCause) || batchCause instanceof IncompatibleVersionException) {
+                onFailed(
+                        dial.url,
+                        lastOfBatches,
+                        batchCause,
+                        environment.scheduler().nanoTime() - batches.startNanos);
+            } else {
+                onFailed(dial.url, lastOfBatches, cause, elapsed);
+            }
+        });
     }
 
-    /** Whether a member has refused for a reason of its own, and not because it does not know the path. */
-    private static boolean isMembersReason(RefusalResponse response) {
-        boolean isUnknownPath = response.status() == Refusal.METHOD_NOT_ALLOWED.status()
-                || (response.status() == Refusal.NOT_FOUND.status()
-                        && !response.body().startsWith(Refusal.SENDER_NOT_FOUND.words()));
-        return response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath;
-    }
-
-    private void dialFailed(Attempt attempt, RaftTransportException cause, long took) {
-        renewing = false;
-        misdirected = cause instanceof ClusterMismatchException
-                || (cause.getCause() instanceof RefusalResponse response
-                        && !Refusal.isFromMember(config.clusterId(), response::header));
-        patience = took < config.timers().dialTimeout().toNanos() ? 1 : Math.min(2 * patience, MAX_PATIENCE);
-        logOncePerOutage(attempt.url, cause);
-        if (!attempt.isAbandoned) {
+    private void onFailed(URI url, State last, RaftTransportException cause, long elapsedNanos) {
+        RefusalResponse response = cause.getCause() instanceof RefusalResponse refusal ? refusal : null;
+        isMisdirected = cause instanceof ClusterMismatchException
+                || (response != null
+                        && !Refusal.isFromMember(environment.config().clusterId(), response::header));
+        timeoutMultiplier = elapsedNanos < timers.dialTimeout().toNanos()
+                ? 1
+                : Math.min(2 * timeoutMultiplier, MAX_TIMEOUT_MULTIPLIER);
+        if (last != State.ABORTED) {
             environment.coupler().unreachable(peer.id(), type, cause);
         }
         if (cause instanceof RemovedMemberException removed) {
             environment.reports().removed(removed);
         }
-        if (!(cause.getCause() instanceof RefusalResponse refusal)
-                || refusal.status() == Refusal.TO_FIELD_MISMATCH.status()) {
-            peer.urls().missed(attempt.url);
+        if (response == null || response.status() == Refusal.TO_FIELD_MISMATCH.status()) {
+            peer.urls().missed(url);
         }
-        peer.dialFailed(type, attempt.url, cause);
-        idle(pauseNanosAfter(attempt.url, cause));
+        peer.dialFailed(type, url, cause);
+        redialAfter(cause.isPermanent() ? permanentFailureDelayNanos(url) : backoff.nextNanos());
     }
 
-    private long pauseNanosAfter(URI url, RaftTransportException cause) {
-        if (!cause.isPermanent()) {
-            return backoff.nextNanos();
+    private long permanentFailureDelayNanos(URI url) {
+        if (isMisdirected && !UrlHost.isLiteral(UrlHost.of(url).name())) {
+            // The host name may resolve to the peer at any moment.
+            return timers.redial().max().toNanos();
         }
-        if (misdirected && !UrlHost.isLiteral(UrlHost.of(url).name())) {
-            // The name may lead to the peer at any moment.
-            return config.timers().redial().max().toNanos();
-        }
-        long refused = config.timers().redial().afterRejection().toNanos();
-        return refused + Backoff.jitter(refused, environment.random());
+        long delay = timers.redial().afterRejection().toNanos();
+        return delay + Backoff.jitter(delay, environment.random());
     }
 
-    /**
-     * Each reason is logged once until the stream has been open again, since reasons may take turns. The time that a dial was given
-     * changes from dial to dial, and is no news.
-     */
-    private void logOncePerOutage(URI url, RaftTransportException cause) {
-        String refusal = cause.getMessage();
-        String news = url + " " + MILLIS.matcher(refusal).replaceAll("");
-        if (loggedRefusals.size() < MAX_LOGGED_REFUSALS && loggedRefusals.add(news)) {
-            LOG.atLevel(environment.outageLevel())
-                    .log(
-                            "no {} stream to peer {}: {}; {}",
-                            type.label(),
-                            peer.id(),
-                            refusal,
-                            cause.isPermanent() ? "dialling again after a pause" : "dialling again");
-        }
-    }
-
-    private void idle(long redialNanos) {
+    private void redialAfter(long delayNanos) {
         current = null;
-        if (byItself && !closed) {
-            redial = after(redialNanos, this::dial);
-        } else if (wanted) {
+        if (mode == Mode.REDIAL) {
+            redialTimer = environment.scheduler().schedule(() -> peer.mailbox().execute(this::dial), delayNanos);
+        } else if (mode == Mode.REQUESTED) {
+            mode = Mode.ON_REQUEST;
             dial();
         }
     }
 
-    /** Whether the last dial reached another server than the peer. Any thread. */
+    /** Returns whether the last dial reached a server other than the peer. Any thread. */
     boolean isMisdirected() {
-        return misdirected;
+        return isMisdirected;
     }
 
-    private List<String> namesAt(URI url) {
-        return config.tls()
-                .map(tls -> tls.binding().expectedNames(peer.id(), List.of(url)))
-                .orElse(List.of());
+    /** Returns whether a stream is being opened or replaced. */
+    boolean isInTransition() {
+        return current != null && current.state != State.OPEN;
     }
 
-    /** Closes the stream if it was dialled at a URL, or checked by a name, that is no longer the peer's. */
+    /** See {@link StreamRenewer#renewIfOutdated}. */
+    void renewIfOutdated(Duration maxDelay) {
+        if (current != null && mode != Mode.CLOSED) {
+            renewer.renewIfOutdated(current, maxDelay);
+        }
+    }
+
+    /** Closes the stream if its URL or its certificate name is no longer the peer's. */
     void closeIfMoved() {
         if (current != null
-                && !(peer.urls().urls().contains(current.url)
-                        && namesAt(current.url).equals(current.names))) {
-            current.close(
+                && !(isConfigured(current.url) && expectedNames(current.url).equals(current.peerNames))) {
+            current.abort(
                     new PeerUnreachableException("the server at " + current.url + " is no longer peer " + peer.id()));
         }
     }
 
-    /** Closes the stream that is open or being dialled, and gives up a dial that waits for its end. */
+    private boolean isConfigured(URI url) {
+        return peer.urls().urls().contains(url);
+    }
+
+    private List<String> expectedNames(URI url) {
+        return environment
+                .config()
+                .tls()
+                .map(tls -> tls.binding().expectedNames(peer.id(), List.of(url)))
+                .orElse(List.of());
+    }
+
+    /** Aborts the current dial or stream, and cancels a requested dial. */
     void abandon(Throwable cause) {
-        if (wanted && !byItself) {
-            // The coupler is told the outcome of every dial.
-            peer.stats()
-                    .dialAbandoned(
-                            type,
-                            new PeerUnreachableException("given up before it was dialled: " + Failures.brief(cause)));
+        if (mode == Mode.REQUESTED) {
+            mode = Mode.ON_REQUEST;
+            // The coupler expects an outcome for every request.
+            peer.stats().dialAbandoned(type, new PeerUnreachableException("dial canceled: " + Failures.brief(cause)));
         }
-        wanted = false;
         if (current != null) {
-            current.close(cause);
+            current.abort(cause);
         }
     }
 
-    /** Closes the stream, and dials no more. */
+    /** Stops redialing and closes the lane's outbound stream gracefully. The stage completes when the peer has confirmed that. */
+    CompletionStage<Void> finish() {
+        mode = Mode.CLOSED;
+        Dial pushing = peer.dialect() == Dialect.PUSH && peer.isAttached(type) ? current : null;
+        peer.writer(type).finish();
+        return pushing == null ? CompletableFuture.completedStage(null) : pushing.ended;
+    }
+
     void close(Throwable cause) {
-        closed = true;
-        redial.cancel();
-        Attempt successor = current == null ? null : current.successor;
         abandon(cause);
+        mode = Mode.CLOSED;
+        redialTimer.cancel();
+        Dial successor = current == null ? null : current.successor;
         if (successor != null) {
-            successor.close(cause);
-        }
-    }
-
-    // Renewal.
-
-    boolean isRenewing() {
-        return renewing;
-    }
-
-    /**
-     * Opens the stream again if it began with other certificates than new connections do.
-     *
-     * @param within after a random part of this time
-     * @return whether it will be opened again
-     */
-    boolean renewIfOutdated(Duration within) {
-        if (renewing || outdated() == null) {
-            return false;
-        }
-        renewing = true;
-        after(environment.random().nextLong(within.toNanos() + 1), this::renew);
-        return true;
-    }
-
-    /** The stream that is open and has to be renewed; null if there is none. */
-    private @Nullable Attempt outdated() {
-        if (closed || current == null || !current.isOpen || current.isFinished || current.successor != null) {
-            return null;
-        }
-        Optional<Object> now = connector.certificates(peer.urls().pick());
-        return current.isNearKeyLimit || (now.isPresent() && !now.equals(current.certificates)) ? current : null;
-    }
-
-    private void renew() {
-        Attempt old = outdated();
-        if (old == null) {
-            // It has ended, and is dialled with the new certificates anyway.
-            renewing = false;
-        } else if (peer.dialect() == Dialect.PUSH) {
-            connector.verifyCertificates(
-                    peer.urls().pick(),
-                    refusal -> old.post(() -> refusal.ifPresentOrElse(this::notRenewed, old::finish)));
-        } else {
-            Attempt next = new Attempt(peer.urls().pick(), false, null);
-            old.successor = next;
-            next.open();
-        }
-    }
-
-    private void notRenewed(RaftTransportException cause) {
-        renewing = false;
-        notRenewedLog.warn(
-                LOG,
-                "the {} stream with peer {} keeps its old certificates: {}",
-                type.label(),
-                peer.id(),
-                cause.getMessage());
-    }
-
-    /** Finishes the stream that the peer has dialled, once this member's own stream shows that both accept newer certificates. */
-    void renewServedIfOutdated() {
-        boolean isServed = peer.dialect() == Dialect.ETCD && peer.isAttached(type);
-        if (!isServed
-                || acceptedCertificates.isEmpty()
-                || acceptedCertificates.equals(firstCertificates)
-                || acceptedCertificates.equals(servedCertificates)) {
-            return;
-        }
-        servedCertificates = acceptedCertificates;
-        // Other readers replace the stream themselves. A relay does not wait for that: it would close both halves.
-        if (peer.duplicates().isDialedByEtcd(type) || !byItself) {
-            LOG.info(
-                    "ending the {} stream to peer {}, so that it dials again with {}",
-                    type.label(),
-                    peer.id(),
-                    acceptedCertificates.get());
-            peer.writer(type).finish();
+            successor.abort(cause);
         }
     }
 }

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The resumable uploads that a member receives. An upload that is over is remembered for the snapshot timeout, for a
@@ -194,12 +195,14 @@ public final class Uploads {
         }
         directory.admit(sender.id(), directory.pathOf(sender.id(), offer));
         freeSlot(sender, own.stream().filter(InboundUpload::isActive).toList());
-        LOG.info(
-                "receiving the snapshot{} of term {} and index {} from member {}",
-                LogText.ofGroup(offer.group()),
-                Long.toUnsignedString(offer.term()),
-                Long.toUnsignedString(offer.index()),
-                sender.id());
+        // A peer that rejoins may need a snapshot for each of thousands of groups.
+        LOG.atLevel(offer.group() == Envelope.NO_GROUP ? Level.INFO : Level.DEBUG)
+                .log(
+                        "receiving the snapshot{} of term {} and index {} from member {}",
+                        LogText.ofGroup(offer.group()),
+                        Long.toUnsignedString(offer.term()),
+                        Long.toUnsignedString(offer.index()),
+                        sender.id());
         directory.deleteExcess(sender.id());
         InboundUpload upload = new InboundUpload(environment, owner, directory, this::stage, sender, offer);
         uploads.add(upload);

@@ -80,6 +80,10 @@ final class Activity {
         });
     }
 
+    synchronized boolean hasStreams() {
+        return attachedStreams > 0;
+    }
+
     synchronized Optional<Instant> since() {
         return Optional.ofNullable(since);
     }

@@ -11,35 +11,20 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
-/**
- * Logs dropped messages to and from a peer: one line per interval for each reason. While the peer cannot be reached, Raft
- * continues to send to it. So the messages that are dropped for that reason cost only one line at the beginning, and one
- * with their number at the end. Any thread.
- */
+/** Logs messages to and from a peer that were dropped: one line per interval for each reason. Thread-safe. */
 final class DropLog {
     private static final Logger LOG = LoggerFactory.getLogger(DropLog.class);
 
     private final MemberId local;
     private final MemberId peer;
     private final Map<DropReason, LogLimiter> logs = new EnumMap<>(DropReason.class);
-    private final LogLimiter outageLog;
-    private final Level outageLevel;
-    private final AtomicLong unreachable = new AtomicLong();
 
-    /** Whether a line says that the peer cannot be reached, and none yet that it can be reached again. */
-    private final AtomicBoolean told = new AtomicBoolean();
-
-    DropLog(MemberId local, MemberId peer, Clock clock, Level outageLevel) {
-        this.outageLevel = outageLevel;
+    DropLog(MemberId local, MemberId peer, Clock clock) {
         this.local = local;
         this.peer = peer;
-        this.outageLog = new LogLimiter(clock::nanoTime);
         for (DropReason reason : DropReason.values()) {
             logs.put(reason, new LogLimiter(clock::nanoTime));
         }
@@ -47,10 +32,8 @@ final class DropLog {
 
     /** Logs a message to the peer that was dropped. */
     void sending(Lane lane, long group, Message m, DropReason reason) {
-        switch (reason) {
-            case STREAM_LOST, UNREACHABLE, NO_ROUTE -> unreachable(lane, group, m, reason);
-            case TOO_LARGE -> {}
-            default -> dropped("to", lane, group, m, reason, "");
+        if (reason != DropReason.TOO_LARGE) {
+            dropped("to", lane, group, m, reason, "");
         }
     }
 
@@ -63,30 +46,6 @@ final class DropLog {
                         : "");
         dropped("to", lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, detail);
         return "message of " + envelope.message().getSerializedSize() + " bytes is too large" + detail;
-    }
-
-    private void unreachable(Lane lane, long group, Message m, DropReason reason) {
-        unreachable.incrementAndGet();
-        if (!told.get() && outageLog.acquire() >= 0 && told.compareAndSet(false, true)) {
-            LOG.atLevel(outageLevel)
-                    .log(
-                            "dropped {} of {} bytes to peer {} ({} lane): {}; others are only counted until the peer can be"
-                                    + " reached again",
-                            LogText.typeIn(group, m.getType()),
-                            m.getSerializedSize(),
-                            peer,
-                            lane.label(),
-                            reason.label());
-        }
-    }
-
-    /** The peer can be reached. */
-    void reached() {
-        // Also without a line, or the next outage would count the messages of this one.
-        long dropped = unreachable.getAndSet(0);
-        if (told.compareAndSet(true, false)) {
-            LOG.info("peer {} can be reached again; {} messages to it were dropped meanwhile", peer, dropped);
-        }
     }
 
     /** Logs a message of the peer that was dropped because Raft is too slow. */

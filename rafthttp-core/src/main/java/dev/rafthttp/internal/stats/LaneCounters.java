@@ -4,9 +4,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.PeerStatus.Encoding;
 import dev.rafthttp.PeerStatus.LaneFailure;
 import dev.rafthttp.PeerStatus.LaneStatus;
-import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
-import dev.rafthttp.internal.util.LogLimiter;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
@@ -19,14 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class LaneCounters {
     private static final DropReason[] REASONS = DropReason.values();
 
-    /** Log lines per interval about streams. A member that restarts twice needs this many. */
-    private static final int STREAM_LINES = 12;
-
     /** About a minute of link heartbeats at the default interval. */
     private static final int ROUND_TRIPS = 128;
 
     private final DurationWindow roundTrips = new DurationWindow(ROUND_TRIPS);
-    private final LogLimiter streamLog;
     private final AtomicLong sent = new AtomicLong();
     private final AtomicLong delivered = new AtomicLong();
     private final AtomicLong inDoubt = new AtomicLong();
@@ -38,15 +32,6 @@ final class LaneCounters {
     private volatile boolean batched;
     private volatile boolean hasChecksums;
     private volatile Optional<String> compression = Optional.empty();
-
-    LaneCounters(Clock clock) {
-        streamLog = new LogLimiter(clock::nanoTime, STREAM_LINES);
-    }
-
-    /** As {@link LogLimiter#acquire}, for a line about a stream of this lane. */
-    long acquireStreamLine() {
-        return streamLog.acquire();
-    }
 
     void roundTrip(long nanos) {
         roundTrips.record(nanos);

@@ -17,6 +17,8 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.RefusalResponse;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
@@ -33,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,12 +52,12 @@ public class PeerStats {
     private static final Logger LOG = LoggerFactory.getLogger(PeerStats.class);
 
     private final MemberId peer;
-    private final Supplier<List<URI>> urls;
+
     private final Dialect dialect;
     private final Listeners.OfPeer listeners;
     private final RaftReports reports;
     private final Clock clock;
-    private final Level outageLevel;
+    private final OutageLog outageLog;
     private final LaneCounters[] lanes;
     private final LongAdder received = new LongAdder();
     private final LongAdder impersonated = new LongAdder();
@@ -66,7 +67,11 @@ public class PeerStats {
     private final DropLog dropLog;
     private final FailureDetector detector;
     private final LogLimiter processLog;
+    private final LogLimiter brokenStreamLog;
     private final Set<SnapshotMeter> snapshots = new CopyOnWriteArraySet<>();
+
+    /** Owned by the caller of {@link #evaluate}. */
+    private boolean isSlowLogged;
 
     private volatile boolean closed;
     private volatile @Nullable ProbeStatus probe;
@@ -78,34 +83,30 @@ public class PeerStats {
      * Begins with all counts at zero.
      *
      * @param config names this member, and says when a peer is slow
-     * @param urls where the peer is now, for log lines
      * @param dialect decides which member dials the peer's streams
      */
     public PeerStats(
             TransportConfig config,
             MemberId peer,
-            Supplier<List<URI>> urls,
             Dialect dialect,
             Listeners transport,
             RaftReports reports,
             Scheduler scheduler,
             Level outageLevel) {
         this.peer = peer;
-        this.outageLevel = outageLevel;
-        this.urls = urls;
+        this.outageLog = new OutageLog(peer, scheduler, outageLevel);
         this.dialect = dialect;
         this.listeners = transport.forPeer(peer);
         this.reports = reports;
         this.clock = scheduler;
-        this.lanes = Stream.of(Lane.values())
-                .map(lane -> new LaneCounters(scheduler))
-                .toArray(LaneCounters[]::new);
+        this.lanes = Stream.of(Lane.values()).map(lane -> new LaneCounters()).toArray(LaneCounters[]::new);
         this.activity = new Activity(scheduler, active -> listeners.tell(each -> each.activeChanged(active)));
         this.outage =
                 new UnreachableReporter(scheduler, peer, () -> listeners.tell(PeerListener::unreachable), reports);
         this.delay = new SlowPeerDetector(config, scheduler.nanoTime());
         this.detector = new FailureDetector(config);
-        this.dropLog = new DropLog(config.memberId(), peer, scheduler, outageLevel);
+        this.dropLog = new DropLog(config.memberId(), peer, scheduler);
+        this.brokenStreamLog = new LogLimiter(scheduler::nanoTime, 4);
         this.processLog = new LogLimiter(scheduler::nanoTime);
     }
 
@@ -169,7 +170,11 @@ public class PeerStats {
         } else if (lane != Lane.PIPELINE) {
             reports.dropped(peer, group, reason);
         }
-        dropLog.sending(lane, group, m, reason);
+        if (isOutage || (outageLog.isOngoing() && reason != DropReason.GROUPS_UNSUPPORTED)) {
+            outageLog.messageDropped();
+        } else {
+            dropLog.sending(lane, group, m, reason);
+        }
     }
 
     /**
@@ -214,10 +219,10 @@ public class PeerStats {
     public void attached(StreamType type) {
         // The peer may have restarted with another version.
         hasStreamRoundTrips = false;
-        streamLine(type)
-                .ifPresent(
-                        end -> LOG.info("attached the {} stream to peer {} at {}{}", type.label(), peer, place(), end));
-
+        LOG.debug("opened the {} stream to peer {}", type.label(), peer);
+        if (dialect == Dialect.PUSH) {
+            outageLog.streamOpened(type);
+        }
         reachable();
         listeners.tell(each -> each.streamOpened(type, Direction.OUTBOUND));
     }
@@ -229,16 +234,11 @@ public class PeerStats {
         failure(type.lane(), cause);
         activity.detached();
         if (!closed) {
-            streamLine(type)
-                    .ifPresent(end -> LOG.atLevel(outageLevel)
-                            .log(
-                                    "lost the {} stream to peer {} at {}: {}; {}{}",
-                                    type.label(),
-                                    peer,
-                                    place(),
-                                    cause.getMessage(),
-                                    dialect == Dialect.PUSH ? "dialling again" : "waiting until the peer dials",
-                                    end));
+            LOG.debug("closed the {} stream to peer {}: {}", type.label(), peer, cause.getMessage());
+            // In etcd's dialect this failure can surface long after the peer is back, so it does not start an outage.
+            if (dialect == Dialect.PUSH) {
+                dialedStreamLost(type, cause);
+            }
             outage.lost();
         }
         listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
@@ -259,11 +259,21 @@ public class PeerStats {
         LOG.error("the {} lane to peer {} failed; its stream is closed", type.label(), peer, cause);
     }
 
+    /** A stream that this member dialed has failed. */
+    public void dialedStreamLost(StreamType type, Throwable cause) {
+        if (!closed) {
+            outageLog.streamLost(type, cause);
+        }
+    }
+
     /** A dial of one of the peer's streams failed. */
     public void dialFailed(StreamType type, URI url, RaftTransportException cause) {
         failure(type.lane(), cause);
         outage.dialFailed();
-        LOG.debug("peer {} cannot be dialled at {} for the {} lane: {}", peer, url, type.label(), cause.getMessage());
+        if (!closed) {
+            outageLog.dialFailed(type, cause);
+        }
+        LOG.debug("cannot dial the {} stream to peer {} at {}: {}", type.label(), peer, url, cause.getMessage());
         dialAbandoned(type, cause);
     }
 
@@ -307,7 +317,8 @@ public class PeerStats {
     public void posted(long group, Message m) {
         counters(Lane.PIPELINE).delivered(1);
         activity.posted();
-        outageEnded();
+        outage.ended();
+        outageLog.reached();
         if (m.getType() == MessageType.MsgSnap) {
             snapshotDelivered(group, m);
         }
@@ -342,6 +353,9 @@ public class PeerStats {
 
     /** The same for a post or upload of any group. */
     public void postFailed(long group, Message m, boolean begun, Throwable cause) {
+        if (!closed && !activity.hasStreams()) {
+            outageLog.failed("cannot post to peer " + peer + ": " + Failures.brief(cause));
+        }
         if (begun) {
             inDoubt(Lane.PIPELINE, 1);
         } else {
@@ -435,8 +449,11 @@ public class PeerStats {
     }
 
     /** A stream that the peer writes is accepted. */
-    public void accepted() {
+    public void accepted(StreamType type) {
+        LOG.debug("opened the {} stream from peer {}", type.label(), peer);
+        outageLog.expectShutdown(false);
         if (dialect == Dialect.ETCD) {
+            outageLog.streamOpened(type);
             reachable();
         }
     }
@@ -450,8 +467,26 @@ public class PeerStats {
     public void ended(StreamType type, Throwable cause) {
         if (dialect == Dialect.ETCD) {
             activity.detached();
+        } else if (cause instanceof Reopening) {
+            closedGracefully();
         }
         listeners.tell(each -> each.streamClosed(type, Direction.INBOUND, cause));
+    }
+
+    /** The peer has closed a stream that it writes  gracefully. */
+    public void closedGracefully() {
+        outageLog.expectShutdown(true);
+    }
+
+    /** Logs the end of a stream that the peer writes. Unless its content was at fault, that is routine or part of an outage. */
+    public void logInboundClosed(StreamType type, Object address, Throwable cause) {
+        boolean isBroken = cause instanceof Error
+                || (cause instanceof RaftTransportException failure
+                        && !(failure instanceof PeerUnreachableException)
+                        && !failure.isPermanent());
+        LOG.atLevel(isBroken && brokenStreamLog.acquire() >= 0 ? Level.WARN : Level.DEBUG)
+                .setCause(cause instanceof Error ? cause : null)
+                .log("closed the {} stream from peer {} at {}: {}", type.label(), peer, address, Failures.brief(cause));
     }
 
     /** A stream of the peer brought bytes that are not a frame. */
@@ -489,19 +524,14 @@ public class PeerStats {
     /** The peer has been silent for so long that it no longer counts as active. */
     public void unresponsive(long silenceNanos) {
         activity.unresponsive();
-        streamLine(StreamType.MESSAGE)
-                .ifPresent(end -> LOG.atLevel(outageLevel)
-                        .log(
-                                "peer {} has been silent for {} ms, although its streams are open{}",
-                                peer,
-                                silenceNanos / 1_000_000,
-                                end));
+        outageLog.failed("peer " + peer + " has been silent for " + silenceNanos / 1_000_000 + " ms");
     }
 
     /** A peer that was {@link #silent} has been heard again. */
     public void responsive() {
         activity.responsive();
-        outageEnded();
+        outage.ended();
+        outageLog.reached();
     }
 
     /** Whether the stream that is about to be attached to a lane consists of finite posts. */
@@ -547,9 +577,12 @@ public class PeerStats {
     }
 
     private void slowness(LinkStatus now) {
-        if (now.slow()) {
+        // An outage makes a peer look slow, and has its own log lines.
+        if (now.slow() && !outageLog.isOngoing()) {
+            isSlowLogged = true;
             LOG.warn("peer {} is slow: {}", peer, now);
-        } else {
+        } else if (!now.slow() && isSlowLogged) {
+            isSlowLogged = false;
             LOG.info("peer {} is no longer slow: {}", peer, now);
         }
         reports.slow(peer, now);
@@ -565,33 +598,11 @@ public class PeerStats {
 
     private void reachable() {
         activity.attached();
-        outageEnded();
-    }
-
-    private void outageEnded() {
         outage.ended();
-        dropLog.reached();
-    }
-
-    private String place() {
-        return urls.get().stream().map(URI::toString).collect(Collectors.joining(", "));
     }
 
     private void failure(Lane lane, Throwable cause) {
         counters(lane).failed(clock.now(), cause);
-    }
-
-    /**
-     * Whether to log a line about a stream that opened or closed. Only some of many lines are logged.
-     *
-     * @return the end of the line, which tells how many lines were left out; empty if this line is not to be logged
-     */
-    public Optional<String> streamLine(StreamType type) {
-        long suppressed = counters(type.lane()).acquireStreamLine();
-        if (suppressed < 0) {
-            return Optional.empty();
-        }
-        return Optional.of(suppressed == 0 ? "" : "; " + suppressed + " more such lines since the last");
     }
 
     // Questions about the entries.

@@ -450,30 +450,6 @@ class PeerSendTest {
         }
     }
 
-    @Test
-    void shouldLogOneLineWhenAPeerIsAwayAndOneWithTheNumberWhenItIsBack() {
-        try (LogLines lines = LogLines.named("dev.rafthttp.internal.stats.DropLog")) {
-            bench.send(heartbeat(1));
-            bench.dialInVain();
-            for (int second = 0; second < 3_600; second++) {
-                bench.peer.send(Envelope.of(heartbeat(second)));
-                bench.fixture.scheduler.advance(Duration.ofSeconds(1));
-            }
-            assertThat(lines.texts())
-                    .containsExactly(
-                            "dropped MsgHeartbeat of 10 bytes to peer 2 (message lane): stream_lost; others are"
-                                    + " only counted until the peer can be reached again");
-
-            bench.attach(StreamType.MESSAGE, message);
-
-            assertThat(lines.texts())
-                    .hasSize(2)
-                    .last()
-                    .asString()
-                    .matches("peer 2 can be reached again; 3\\d{3} messages to it were dropped meanwhile");
-        }
-    }
-
     // Paused, closed, removed.
 
     @Test

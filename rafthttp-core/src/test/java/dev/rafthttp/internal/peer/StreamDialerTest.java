@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.rafthttp.Dialect;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
@@ -21,51 +22,55 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** How a dialer chooses between a stream and batches, and when it renews a stream that passes a proxy. */
 class StreamDialerTest {
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
     private final PeerBench bench = new PeerBench();
-    private final LogLines log = LogLines.of(StreamDialer.class);
+    private final LogLines log = LogLines.named("dev.rafthttp");
     private final List<Dial> dials = new ArrayList<>();
     private final Queue<Consumer<Passage>> trials = new ArrayDeque<>();
-    private final StreamDialer dialer = new StreamDialer(
-            bench.fixture.environment(),
-            new Connector() {
-                @Override
-                public DialledStream newStream(
-                        StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
-                    return new Dial(false, listener);
-                }
+    private Connector.@Nullable Certificates certificates;
+    private Optional<RaftTransportException> verification = Optional.empty();
+    private int verifications;
+    private final Connector connector = new Connector() {
+        @Override
+        public DialledStream newStream(
+                StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn) {
+            return new Dial(false, listener);
+        }
 
-                @Override
-                public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
-                    return new Dial(true, listener);
-                }
+        @Override
+        public DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener) {
+            return new Dial(true, listener);
+        }
 
-                @Override
-                public void tryStream(URI url, Consumer<Passage> result) {
-                    trials.add(result);
-                }
+        @Override
+        public void tryStream(URI url, Consumer<Passage> result) {
+            trials.add(result);
+        }
 
-                @Override
-                public Optional<Object> certificates(URI url) {
-                    return Optional.empty();
-                }
+        @Override
+        public @Nullable Certificates certificates(URI url) {
+            return certificates;
+        }
 
-                @Override
-                public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result) {
-                    result.accept(Optional.empty());
-                }
-            },
-            bench.peer,
-            StreamType.MESSAGE);
+        @Override
+        public void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result) {
+            verifications++;
+            result.accept(verification);
+        }
+    };
+    private final StreamDialer dialer =
+            new StreamDialer(bench.fixture.environment(), connector, bench.peer, StreamType.MESSAGE);
 
     /** Nobody responds to it, unless the test says so. */
     private final class Dial implements DialledStream {
@@ -73,6 +78,7 @@ class StreamDialerTest {
         final Listener listener;
         boolean isProxied;
         boolean isFinished;
+        boolean isBlockable = true;
 
         Dial(boolean isBatched, Listener listener) {
             this.isBatched = isBatched;
@@ -102,7 +108,7 @@ class StreamDialerTest {
 
         @Override
         public boolean mayBeBlockedByProxy() {
-            return !isBatched;
+            return !isBatched && isBlockable;
         }
 
         @Override
@@ -176,7 +182,7 @@ class StreamDialerTest {
         refuse(404, Map.of(Protocol.CLUSTER_ID, List.of("c1")));
         awaitRedial();
 
-        assertThat(log.warnings()).containsExactly("no message stream to peer 2: timed out; dialling again");
+        assertThat(log.warnings()).containsExactly("timed out; retrying");
         assertThat(bench.raft.unreachable()).hasSize(1);
         assertThat(last().isBatched).isFalse();
     }
@@ -207,8 +213,11 @@ class StreamDialerTest {
 
         assertThat(batches.isFinished).isTrue();
         assertThat(accept(false).isBatched).isFalse();
-        assertThat(log.warnings()).singleElement().asString().contains("go in batches", "proxy_request_buffering off");
-        assertThat(log.texts()).last().asString().contains("pass again");
+        assertThat(log.warnings())
+                .singleElement()
+                .asString()
+                .contains("sending batches", "proxy_request_buffering off");
+        assertThat(log.texts()).last().asString().contains("switching back to streams");
     }
 
     @Test
@@ -333,5 +342,75 @@ class StreamDialerTest {
 
         assertThat(dials).hasSize(2);
         assertThat(bench.raft.unreachable()).isEmpty();
+    }
+
+    @Test
+    void shouldBackOffWhenStreamsCloseRightAfterOpening() {
+        for (int i = 0; i < 10; i++) {
+            accept(false).listener.lost();
+            awaitRedial();
+        }
+
+        accept(false).listener.lost();
+        bench.pass(490);
+
+        assertThat(dials).hasSize(11);
+    }
+
+    @Test
+    void shouldResetBackoffAfterStableStream() {
+        for (int i = 0; i < 10; i++) {
+            accept(false).listener.lost();
+            awaitRedial();
+        }
+        Dial stable = accept(false);
+        bench.pass(1_000);
+
+        stable.listener.lost();
+        bench.pass(50);
+
+        assertThat(dials).hasSize(12);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldBackOffWhenDialsFail(Dialect dialect) {
+        PeerBench other = new PeerBench(config -> config, dialect, false);
+        dials.clear();
+        other.peer
+                .mailbox()
+                .execute(
+                        new StreamDialer(other.fixture.environment(), connector, other.peer, StreamType.MESSAGE)
+                                ::start);
+
+        for (int millis = 0; millis < 10_000; millis += 10) {
+            last().isBlockable = false;
+            last().listener.refused(RESET);
+            other.pass(10);
+        }
+
+        assertThat(dials).hasSizeBetween(10, 25);
+    }
+
+    @Test
+    void shouldBackOffWhenPeerRejectsNewCertificates() {
+        Dial stream = accept(false);
+        certificates = new Connector.Certificates() {};
+        verification = Optional.of(RESET);
+
+        checkCertificates(19);
+        assertThat(verifications).isEqualTo(4);
+        assertThat(stream.isFinished).isFalse();
+
+        verification = Optional.empty();
+        checkCertificates(1);
+        assertThat(stream.isFinished).isTrue();
+    }
+
+    private void checkCertificates(int times) {
+        for (int i = 0; i < times; i++) {
+            bench.peer.mailbox().execute(() -> dialer.renewIfOutdated(Duration.ZERO));
+            bench.pass(1);
+        }
     }
 }

@@ -227,7 +227,6 @@ class StreamWriterStressIT {
             super(
                     TestConfig.of(new MemberId(1), new ClusterId(1)).build(),
                     new MemberId(2),
-                    List::of,
                     Dialect.PUSH,
                     new Listeners(List.of(), scheduler),
                     new RaftReports(new RecordingCallback(), Runnable::run, scheduler),

@@ -214,6 +214,8 @@ final class Network {
         };
     }
 
+    private record Generation(int number) implements Connector.Certificates {}
+
     Connector connector(Member client, Peer peer) {
         return new Connector() {
             @Override
@@ -237,8 +239,8 @@ final class Network {
             }
 
             @Override
-            public Optional<Object> certificates(URI url) {
-                return Optional.of(client.certificates);
+            public Certificates certificates(URI url) {
+                return new Generation(client.certificates);
             }
 
             @Override

@@ -496,8 +496,8 @@ final class ClusterGuard {
     void refuse(AsyncContext exchange, RefusedException refused, Runnable then) {
         HttpServletRequest request = (HttpServletRequest) exchange.getRequest();
         Refusal refusal = refused.refusal();
-        // The sidecar logs once that its node has detached.
-        LogLimiter limiter = refusal == Refusal.NO_NODE ? null : logs.get(refusal);
+        // Both are routine while this member starts or stops. The sidecar logs once that its node has detached.
+        LogLimiter limiter = refusal == Refusal.NO_NODE || refusal == Refusal.NOT_RUNNING ? null : logs.get(refusal);
         long suppressed = limiter == null ? -1 : limiter.acquire();
         if (suppressed >= 0) {
             LOG.atLevel(refused.isOfNextHop() ? environment.outageLevel() : Level.WARN)

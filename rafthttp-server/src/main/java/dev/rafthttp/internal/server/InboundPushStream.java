@@ -1,13 +1,11 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.AckWriter;
-import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.StreamReceiver;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
@@ -19,8 +17,6 @@ import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One stream that a peer sends as the body of a {@code POST}: reads it, and acknowledges it in the response.
@@ -29,12 +25,11 @@ import org.slf4j.LoggerFactory;
  * reader completes the request.
  */
 final class InboundPushStream implements ContentReader.Sink {
-    private static final Logger LOG = LoggerFactory.getLogger(InboundPushStream.class);
 
     private final AsyncContext exchange;
     private final ServletContextRequest request;
     private final StreamConnection connection;
-    private final Peer peer;
+
     private final StreamReceiver receiver;
 
     private final AckWriter acks;
@@ -47,13 +42,12 @@ final class InboundPushStream implements ContentReader.Sink {
             AsyncContext exchange,
             ServletContextRequest request,
             StreamConnection connection,
-            Peer peer,
             StreamReceiver receiver,
             PeerEnvironment environment) {
         this.exchange = exchange;
         this.request = request;
         this.connection = connection;
-        this.peer = peer;
+
         this.receiver = receiver;
 
         Response response = request.getServletContextResponse().getWrapped();
@@ -99,12 +93,8 @@ final class InboundPushStream implements ContentReader.Sink {
             failed(e);
             return;
         }
-        StreamType type = receiver.type();
-        peer.stats()
-                .streamLine(type)
-                .ifPresent(end -> LOG.info("peer {} ended its {} stream{}", peer.id(), type.label(), end));
         connection.release();
-        // A member ends its body only to open the stream again. Otherwise it closes the connection.
+        // A member ends its body to reopen the stream or to shut down. On a failure it closes the connection.
         over(new Reopening());
     }
 

@@ -26,12 +26,9 @@ import org.eclipse.jetty.ee11.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A request for a stream, from a peer that has passed all checks, until it is accepted or refused. Any thread. */
 final class ServletStreamRequest implements StreamRequest {
-    private static final Logger LOG = LoggerFactory.getLogger(ServletStreamRequest.class);
 
     private final PeerEnvironment environment;
     private final ClusterGuard guard;
@@ -110,7 +107,6 @@ final class ServletStreamRequest implements StreamRequest {
             return;
         }
         try {
-            log("peer {} at {} opened its {} stream{}");
             response().setContentType(Protocol.OCTETS);
             announce(peer, extensions, response());
             Proxies.omitContinueForHaproxy(core, Exchanges.response(exchange));
@@ -118,7 +114,7 @@ final class ServletStreamRequest implements StreamRequest {
                 response().setHeader(Protocol.PROXIED, "true");
             }
             guard.closeWhenUntrusted(peer, connection, over, receiver::close);
-            new InboundPushStream(exchange, core, stream, peer, receiver, environment).open();
+            new InboundPushStream(exchange, core, stream, receiver, environment).open();
         } catch (Error e) {
             // The peer's stream before this one was closed already. This one is counted and logged as any that ends.
             receiver.close(e);
@@ -133,7 +129,6 @@ final class ServletStreamRequest implements StreamRequest {
             BatchReceiver stream =
                     peer.inbound(type).acceptBatches(id, DialNumber.of(core.getHeaders()::get), extensions);
             announce(peer, extensions, response());
-            log("peer {} at {} opened its {} stream as a series of posts{}");
             stream.receive(
                     new Batch(0, Batch.Position.FIRST, ByteBuffer.allocate(0)), BatchPost.responder(guard, exchange));
         } catch (PeerUnreachableException removedMeanwhile) {
@@ -170,15 +165,8 @@ final class ServletStreamRequest implements StreamRequest {
         // WIRE: the peer waits for the headers, which must not wait for the first frame. If they cannot be written, the
         // stream's first write fails too, and closes it in the usual way.
         Exchanges.commit(exchange, () -> {
-            log("peer {} at {} reads its {} stream{}");
             guard.closeWhenUntrusted(peer, connection, over, peer.attach(type, sink, false)::close);
         });
-    }
-
-    private void log(String line) {
-        peer.stats()
-                .streamLine(type)
-                .ifPresent(end -> LOG.info(line, peer.id(), connection.getRemoteSocketAddress(), type.label(), end));
     }
 
     @Override

@@ -1,19 +1,13 @@
 package dev.rafthttp.internal.server;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.error.CorruptFrameException;
-import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.peer.InboundStream;
 import dev.rafthttp.internal.peer.Peer;
-import dev.rafthttp.internal.util.Failures;
 import java.net.SocketAddress;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
  * The connection of one stream from a peer, while the stream is open.
@@ -22,7 +16,6 @@ import org.slf4j.event.Level;
  * fails. If the request were completed instead, the sender would see a proper end; docs/adr/0002.
  */
 final class StreamConnection implements InboundStream {
-    private static final Logger LOG = LoggerFactory.getLogger(StreamConnection.class);
 
     private final Runnable cutter;
     private final SocketAddress address;
@@ -71,7 +64,7 @@ final class StreamConnection implements InboundStream {
     public void close(Throwable cause) {
         if (state.compareAndSet(State.OPEN, State.CLOSED)) {
             try {
-                log(cause);
+                peer.stats().logInboundClosed(type, address, cause);
             } finally {
                 cut();
             }
@@ -109,21 +102,5 @@ final class StreamConnection implements InboundStream {
         if (!firstIsThere.compareAndSet(false, true)) {
             completion.run();
         }
-    }
-
-    private void log(Throwable cause) {
-        boolean isError = cause instanceof Error;
-        boolean isBroken = isError || cause instanceof CorruptFrameException || cause instanceof FrameTooLargeException;
-        peer.stats()
-                .streamLine(type)
-                .ifPresent(end -> LOG.atLevel(isBroken ? Level.WARN : Level.INFO)
-                        .setCause(isError ? cause : null)
-                        .log(
-                                "closed the {} stream from peer {} at {}: {}{}",
-                                type.label(),
-                                peer.id(),
-                                address,
-                                Failures.brief(cause),
-                                end));
     }
 }

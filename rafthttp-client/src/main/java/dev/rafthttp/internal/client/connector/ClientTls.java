@@ -3,6 +3,7 @@ package dev.rafthttp.internal.client.connector;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.jetty.ReloadingTls;
 import dev.rafthttp.internal.jetty.TrustSweep;
+import dev.rafthttp.internal.peer.Connector;
 import dev.rafthttp.internal.tls.CertificateCheck;
 import dev.rafthttp.internal.tls.TlsMaterial;
 import dev.rafthttp.internal.tls.TlsReloader;
@@ -57,10 +58,10 @@ public final class ClientTls {
      *
      * @param client of connections that {@link #transport} has made
      */
-    public static Optional<Object> certificates(HttpClient client, URI url, MemberId peer) {
+    public static Connector.@Nullable Certificates certificates(HttpClient client, URI url, MemberId peer) {
         Origin origin =
                 client.getHttpClientTransport().newOrigin(client.newRequest(url).tag(peer));
-        return Optional.ofNullable(origin.getTag()).filter(Certificates.class::isInstance);
+        return origin.getTag() instanceof Certificates certificates ? certificates : null;
     }
 
     /** Begins no further request on a connection that is older than this. */
@@ -105,7 +106,8 @@ public final class ClientTls {
      * The certificates with which new connections to a peer begin. They are a part of the tag by which Jetty keeps
      * connections apart. So no request goes by a connection that began with other ones.
      */
-    record Certificates(MemberId peer, List<String> names, TlsMaterial own, Shown shown) {
+    record Certificates(MemberId peer, List<String> names, TlsMaterial own, Shown shown)
+            implements Connector.Certificates {
         @Override
         public String toString() {
             return "this member's certificate " + (own.hasCertificate() ? nameOf(own.certificate()) : "(none)")

@@ -220,7 +220,7 @@ class SecuritySettingsIT {
 
     @Test
     void shouldNotPullFromPlaintextPeerWhenCertificatesAreRequired() {
-        try (LogLines log = LogLines.named("dev.rafthttp.internal.peer.StreamDialer");
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
                 JettyRaftTransport plain = JettyRaftTransport.builder(B, Relays.CLUSTER)
                         .peerDialect(Dialect.ETCD)
                         .peer(A, UNREACHABLE_URL)

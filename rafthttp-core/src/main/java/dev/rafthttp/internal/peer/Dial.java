@@ -1,0 +1,114 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.internal.peer.Connector.Certificates;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
+import java.net.URI;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One dial and the stream that it opens. Its events and timers run in the peer's mailbox, which owns the state, and are discarded
+ * once it has ended.
+ */
+final class Dial {
+    enum State {
+        DIALING,
+        OPEN,
+        /** Open, while the peer is asked whether it accepts a replacement. */
+        RENEWING,
+        /** Closing gracefully. */
+        FINISHING,
+        /** Closed by this member. */
+        ABORTED,
+        ENDED
+    }
+
+    final URI url;
+    final boolean isBatched;
+    final long startNanos;
+
+    /** Completed when the lane's previous stream has ended, so that this one may be read. */
+    final CompletableFuture<Void> turn = new CompletableFuture<>();
+
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    State state = State.DIALING;
+    long openedNanos;
+    /** The names that the peer's certificate was checked against. */
+    List<String> peerNames = List.of();
+
+    @Nullable Certificates certificates;
+
+    @Nullable DialledStream stream;
+
+    /** In etcd's dialect, the dial that replaces this one. Also read by the stream's reader. */
+    volatile @Nullable Dial successor;
+
+    private final Scheduler scheduler;
+    private final Mailbox mailbox;
+    private final Map<Runnable, Cancellable> timers = new LinkedHashMap<>();
+
+    Dial(URI url, boolean isBatched, Scheduler scheduler, Mailbox mailbox) {
+        this.url = url;
+        this.isBatched = isBatched;
+        this.scheduler = scheduler;
+        this.mailbox = mailbox;
+        this.startNanos = scheduler.nanoTime();
+        this.openedNanos = startNanos;
+    }
+
+    boolean isProxied() {
+        return stream != null && stream.isProxied();
+    }
+
+    void post(Runnable event) {
+        mailbox.execute(() -> {
+            if (state != State.ENDED) {
+                event.run();
+            }
+        });
+    }
+
+    void schedule(long delayNanos, Runnable event) {
+        timers.put(
+                event,
+                scheduler.schedule(
+                        () -> post(() -> {
+                            timers.remove(event);
+                            event.run();
+                        }),
+                        delayNanos));
+    }
+
+    /** Closes a push stream without losing messages. */
+    void finish() {
+        if (stream != null && (state == State.OPEN || state == State.RENEWING)) {
+            state = State.FINISHING;
+            stream.finish();
+        }
+    }
+
+    void abort(Throwable cause) {
+        if (stream != null && state != State.ENDED) {
+            state = State.ABORTED;
+            stream.close(cause);
+        }
+    }
+
+    /** Posts the last event, which receives the state before the end. */
+    void end(Consumer<State> event) {
+        post(() -> {
+            State last = state;
+            state = State.ENDED;
+            timers.values().forEach(Cancellable::cancel);
+            ended.complete(null);
+            event.accept(last);
+        });
+    }
+}

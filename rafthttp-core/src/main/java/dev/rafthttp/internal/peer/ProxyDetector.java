@@ -1,0 +1,142 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.peer.Connector.Passage;
+import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.relay.RefusalResponse;
+import java.net.URI;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Chooses between a push stream and {@linkplain BatchSender batches} for one lane. While a proxy is suspected, it tests whether
+ * streams pass, switches without losing messages, and closes each stream before the proxy would. The peer's mailbox owns the state.
+ */
+final class ProxyDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyDetector.class);
+
+    /** The interval between trials doubles. Reconfiguring a proxy takes minutes. */
+    private static final long MIN_TRIAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    private static final long MAX_TRIAL_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(4);
+
+    private final PeerEnvironment environment;
+    private final Connector connector;
+    private final MemberId peer;
+    private final StreamType type;
+    private final ProxiedStreamAge maxAge;
+
+    private boolean usesBatches;
+    private Passage lastPassage = Passage.CLEAR;
+    private long nextTrialNanos;
+    private long trialIntervalNanos = MIN_TRIAL_INTERVAL_NANOS;
+
+    ProxyDetector(PeerEnvironment environment, Connector connector, MemberId peer, StreamType type) {
+        this.environment = environment;
+        this.connector = connector;
+        this.peer = peer;
+        this.type = type;
+        this.maxAge = new ProxiedStreamAge(
+                environment.config().timers().proxiedStreamAge().toNanos());
+        this.nextTrialNanos = environment.scheduler().nanoTime();
+    }
+
+    boolean usesBatches() {
+        return usesBatches;
+    }
+
+    void opened(Dial dial) {
+        usesBatches = dial.isBatched;
+        if (dial.isProxied()) {
+            long nanos = maxAge.maxNanos(dial.openedNanos);
+            // Jitter keeps the two lanes from reopening together.
+            dial.schedule(nanos - environment.random().nextLong(nanos / 5 + 1), dial::finish);
+        }
+        if (dial.isBatched || dial.isProxied()) {
+            scheduleTrial(dial);
+        } else {
+            // If a later dial is merely slow and falls back to batches, the next trial must not be minutes away.
+            nextTrialNanos = dial.openedNanos;
+            trialIntervalNanos = MIN_TRIAL_INTERVAL_NANOS;
+            recordPassage(dial.url, Passage.CLEAR);
+        }
+    }
+
+    void ended(Dial dial, long ageNanos, boolean isGraceful) {
+        if (!dial.isProxied()) {
+            return;
+        }
+        if (isGraceful) {
+            maxAge.renewed(ageNanos);
+        } else if (maxAge.lost(ageNanos, environment.scheduler().nanoTime())) {
+            LOG.info(
+                    "a proxy appears to close the {} stream to peer {} after {} ms; reopening it earlier from now on",
+                    type.label(),
+                    peer,
+                    TimeUnit.NANOSECONDS.toMillis(ageNanos));
+        }
+    }
+
+    /** Returns to streams if the response suggests that the peer no longer supports batches. */
+    void rejected(RaftTransportException cause) {
+        if (cause.getCause() instanceof RefusalResponse response
+                && !isRejectedByMember(cause)
+                && !Refusal.meansUnavailable(response.status())) {
+            usesBatches = false;
+        }
+    }
+
+    /** Returns whether a member rejected a dial for a reason other than an unknown path. */
+    static boolean isRejectedByMember(RaftTransportException cause) {
+        if (!(cause.getCause() instanceof RefusalResponse response)) {
+            return false;
+        }
+        boolean isUnknownPath = response.status() == Refusal.METHOD_NOT_ALLOWED.status()
+                || (response.status() == Refusal.NOT_FOUND.status()
+                        && !response.body().startsWith(Refusal.SENDER_NOT_FOUND.words()));
+        return response.header(Protocol.CLUSTER_ID) != null && !isUnknownPath;
+    }
+
+    private void scheduleTrial(Dial dial) {
+        dial.schedule(nextTrialNanos - environment.scheduler().nanoTime(), () -> {
+            nextTrialNanos = environment.scheduler().nanoTime() + trialIntervalNanos;
+            trialIntervalNanos = Math.min(2 * trialIntervalNanos, MAX_TRIAL_INTERVAL_NANOS);
+            connector.tryStream(dial.url, passage -> dial.post(() -> onTrial(dial, passage)));
+        });
+    }
+
+    private void onTrial(Dial dial, Passage passage) {
+        if (passage != Passage.UNKNOWN) {
+            recordPassage(dial.url, passage);
+            usesBatches = passage != Passage.CLEAR;
+        }
+        if (usesBatches != dial.isBatched) {
+            dial.finish();
+        } else if (dial.isBatched) {
+            scheduleTrial(dial);
+        }
+    }
+
+    private void recordPassage(URI url, Passage passage) {
+        // Both lanes take the same route, so only one logs.
+        if (passage == lastPassage || type != StreamType.MESSAGE) {
+            return;
+        }
+        lastPassage = passage;
+        if (passage == Passage.CLEAR) {
+            LOG.info("switching back to streams to peer {} at {}", peer, url);
+        } else {
+            LOG.warn(
+                    "sending batches to peer {} at {} because a proxy {}",
+                    peer,
+                    url,
+                    passage == Passage.DELAYED
+                            ? "delays streams. For HAProxy, set: option http-no-delay"
+                            : "buffers streams. For nginx, set: proxy_http_version 1.1; proxy_request_buffering off; client_max_body_size 0. Apache httpd does not support streams");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package dev.rafthttp.internal.peer;
+
+import dev.rafthttp.Dialect;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.peer.Connector.Certificates;
+import dev.rafthttp.internal.peer.Dial.State;
+import dev.rafthttp.internal.util.LogLimiter;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reopens a lane's streams when the TLS certificates have changed or the keys are nearly exhausted, without losing or reordering
+ * messages (ADR 6). The old stream stays open unless the peer accepts the new certificates. The peer's mailbox owns the state.
+ *
+ * <p>A push stream is closed gracefully once a probe has verified the certificates. In etcd's dialect only the peer can close a stream
+ * without loss, which it does on accepting another, so the successor is dialed first.
+ */
+final class StreamRenewer {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamRenewer.class);
+
+    /** After each failure, twice as many periodic checks are skipped, up to this number. */
+    private static final int MAX_SKIPPED_CHECKS = 8;
+
+    private final PeerEnvironment environment;
+    private final Connector connector;
+    private final Peer peer;
+    private final StreamType type;
+    private final BiConsumer<Dial, Consumer<RaftTransportException>> dialSuccessor;
+    private final LogLimiter failureLog;
+
+    /** Certificates of the last stream that this member dialed and the peer accepted. */
+    private @Nullable Certificates dialed;
+
+    /** Certificates that the stream dialed by the peer is assumed to use. */
+    private @Nullable Certificates served;
+
+    private int backoffChecks;
+    private int checksToSkip;
+
+    /** @param dialSuccessor dials the replacement of a stream in etcd's dialect, and reports if that fails */
+    StreamRenewer(
+            PeerEnvironment environment,
+            Connector connector,
+            Peer peer,
+            StreamType type,
+            BiConsumer<Dial, Consumer<RaftTransportException>> dialSuccessor) {
+        this.environment = environment;
+        this.connector = connector;
+        this.peer = peer;
+        this.type = type;
+        this.dialSuccessor = dialSuccessor;
+        this.failureLog = new LogLimiter(environment.scheduler()::nanoTime);
+    }
+
+    void dialing(Dial dial) {
+        if (served == null) {
+            served = dial.certificates;
+        }
+    }
+
+    void opened(Dial dial) {
+        if (dialed != null && !dialed.equals(dial.certificates)) {
+            LOG.info(
+                    "reopened the {} stream with peer {} using {}",
+                    type.label(),
+                    peer.id(),
+                    Objects.toString(dial.certificates, "no certificates"));
+        }
+        dialed = dial.certificates;
+        backoffChecks = 0;
+        checksToSkip = 0;
+    }
+
+    /** The stream repeats this call until it has been replaced. */
+    void nearKeyLimit(Dial dial) {
+        if (dial.state == State.OPEN) {
+            renew(dial, Duration.ZERO);
+        }
+    }
+
+    /** The periodic check. If new connections would use other certificates, starts a renewal after a random delay. */
+    void renewIfOutdated(Dial dial, Duration maxDelay) {
+        renewServed();
+        Certificates latest = connector.certificates(peer.urls().pick());
+        if (dial.state == State.OPEN && latest != null && !latest.equals(dial.certificates) && checksToSkip-- <= 0) {
+            renew(dial, maxDelay);
+        }
+    }
+
+    private void renew(Dial dial, Duration maxDelay) {
+        dial.state = State.RENEWING;
+        dial.schedule(environment.random().nextLong(maxDelay.toNanos() + 1), () -> {
+            if (dial.state != State.RENEWING) {
+                return;
+            }
+            if (peer.dialect() == Dialect.PUSH) {
+                connector.verifyCertificates(
+                        peer.urls().pick(),
+                        failure ->
+                                dial.post(() -> failure.ifPresentOrElse(cause -> failed(dial, cause), dial::finish)));
+            } else {
+                dialSuccessor.accept(dial, cause -> failed(dial, cause));
+            }
+        });
+    }
+
+    private void failed(Dial dial, RaftTransportException cause) {
+        if (dial.state == State.RENEWING) {
+            dial.state = State.OPEN;
+        }
+        backoffChecks = Math.min(Math.max(1, 2 * backoffChecks), MAX_SKIPPED_CHECKS);
+        checksToSkip = backoffChecks;
+        failureLog.warn(
+                LOG, "cannot renew the {} stream with peer {}: {}", type.label(), peer.id(), cause.getMessage());
+    }
+
+    /** Closes the stream that the peer has dialed, once this member's own dial has shown that the new certificates work. */
+    private void renewServed() {
+        if (peer.dialect() != Dialect.ETCD || !peer.isAttached(type) || dialed == null || dialed.equals(served)) {
+            return;
+        }
+        served = dialed;
+        // etcd never renews a stream. Other readers do, but a relay cannot wait for that, because it would close both
+        // halves.
+        if (peer.duplicates().isDialedByEtcd(type) || !environment.coupler().dialsByItself(peer.id(), type)) {
+            LOG.info("closing the {} stream to peer {} so that it redials using {}", type.label(), peer.id(), dialed);
+            peer.writer(type).finish();
+        }
+    }
+}

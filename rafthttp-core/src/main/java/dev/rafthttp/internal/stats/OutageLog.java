@@ -1,0 +1,167 @@
+package dev.rafthttp.internal.stats;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.relay.RefusalResponse;
+import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.Failures;
+import dev.rafthttp.internal.util.LogLimiter;
+import java.security.GeneralSecurityException;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Logs one line when a peer becomes unreachable and one when it is back, however many streams, dials and messages fail in between.
+ * The first line is a warning, unless the peer has shut down cleanly. Thread-safe.
+ */
+final class OutageLog {
+    private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
+
+    /** Outages logged per interval of a {@link LogLimiter}, in case a link flaps. */
+    private static final int MAX_OUTAGES = 3;
+
+    /** Distinct rejections logged per outage. A peer may word every response differently. */
+    private static final int MAX_REJECTIONS = 4;
+
+    private enum State {
+        STARTING,
+        CONNECTED,
+        SHUT_DOWN,
+        UNREACHABLE,
+        /** Unreachable, but the rate limit has suppressed the warning so far. */
+        UNLOGGED
+    }
+
+    private final MemberId peer;
+    private final Clock clock;
+    private final Level warn;
+    private final Level info;
+    private final LogLimiter limiter;
+    private final LongAdder dropped = new LongAdder();
+
+    // Guarded by this.
+    private final Set<StreamType> failedStreams = EnumSet.noneOf(StreamType.class);
+    private final Set<String> rejections = new HashSet<>();
+    private boolean isShutdownExpected;
+    private long startNanos;
+    private volatile State state = State.STARTING;
+
+    /** @param level WARN, or DEBUG if the application logs outages itself */
+    OutageLog(MemberId peer, Clock clock, Level level) {
+        this.peer = peer;
+        this.clock = clock;
+        this.warn = level;
+        this.info = level == Level.WARN ? Level.INFO : level;
+        this.limiter = new LogLimiter(clock::nanoTime, MAX_OUTAGES);
+    }
+
+    boolean isOngoing() {
+        State current = state;
+        return current != State.STARTING && current != State.CONNECTED;
+    }
+
+    void messageDropped() {
+        dropped.increment();
+    }
+
+    /** A peer that has closed its stream gracefully either opens another one or is shutting down. */
+    synchronized void expectShutdown(boolean isExpected) {
+        isShutdownExpected = isExpected;
+    }
+
+    synchronized void streamLost(StreamType type, Throwable cause) {
+        failedStreams.add(type);
+        String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
+        failed("lost connection to peer " + peer + ": " + reason + "; reconnecting");
+    }
+
+    /** A rejection is also logged during an outage, because it shows a peer that is running but misconfigured. */
+    synchronized void dialFailed(StreamType type, RaftTransportException cause) {
+        failedStreams.add(type);
+        String line = cause.getMessage() + "; retrying";
+        if (!isRejection(cause)) {
+            failed(line);
+        } else if (state != State.UNREACHABLE) {
+            rejections.add(line);
+            warn(line);
+        } else if (rejections.size() < MAX_REJECTIONS && rejections.add(line)) {
+            LOG.atLevel(info).log("{}", line);
+        }
+    }
+
+    private static boolean isRejection(RaftTransportException failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof RefusalResponse response) {
+                return !Refusal.meansUnavailable(response.status());
+            }
+            // Other TLS errors also occur when a peer stops during the handshake.
+            if (cause instanceof SSLException
+                    && (cause.getCause() instanceof GeneralSecurityException
+                            || String.valueOf(cause.getMessage()).contains("fatal alert"))) {
+                return true;
+            }
+        }
+        return failure.isPermanent();
+    }
+
+    /** Starts an outage, unless one is ongoing. */
+    synchronized void failed(String line) {
+        if (state == State.UNREACHABLE || state == State.SHUT_DOWN) {
+            return;
+        }
+        if (isShutdownExpected) {
+            enter(State.SHUT_DOWN);
+            LOG.atLevel(info).log("peer {} has shut down", peer);
+        } else {
+            warn(line);
+        }
+    }
+
+    private void warn(String line) {
+        long suppressed = limiter.acquire();
+        enter(suppressed < 0 ? State.UNLOGGED : State.UNREACHABLE);
+        if (suppressed >= 0) {
+            LOG.atLevel(warn)
+                    .log("{}{}", line, suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)");
+        }
+    }
+
+    private void enter(State next) {
+        if (!isOngoing()) {
+            startNanos = clock.nanoTime();
+        }
+        state = next;
+    }
+
+    synchronized void streamOpened(StreamType type) {
+        failedStreams.remove(type);
+        reached();
+    }
+
+    /** Ends the outage, unless a stream is still down. */
+    synchronized void reached() {
+        if (state == State.CONNECTED || !failedStreams.isEmpty()) {
+            return;
+        }
+        long messages = dropped.sumThenReset();
+        if (state == State.STARTING) {
+            LOG.atLevel(info).log("connected to peer {}", peer);
+        } else if (state != State.UNLOGGED) {
+            long millis = TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos);
+            LOG.atLevel(info).log("connected to peer {} after {} ms ({} messages dropped)", peer, millis, messages);
+        }
+        state = State.CONNECTED;
+        isShutdownExpected = false;
+        rejections.clear();
+    }
+}

@@ -1,0 +1,141 @@
+package dev.rafthttp.internal.peer;
+
+import static dev.rafthttp.fixture.TestMessages.heartbeat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.ScriptedSink;
+import dev.rafthttp.internal.error.ClusterMismatchException;
+import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.testkit.LogLines;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class OutageLoggingTest {
+    private static final PeerUnreachableException REFUSED = new PeerUnreachableException("connection refused");
+
+    @AutoClose
+    private final LogLines log = LogLines.named("dev.rafthttp");
+
+    private final PeerBench bench = new PeerBench(config -> config.streamTimeout(Duration.ofSeconds(5)), false);
+
+    private List<OutboundStream> connect() {
+        return Stream.of(StreamType.values())
+                .map(type -> bench.attach(type, new ScriptedSink()))
+                .toList();
+    }
+
+    private void lose(List<OutboundStream> streams) {
+        streams.forEach(stream -> stream.close(new PeerUnreachableException("connection reset")));
+    }
+
+    private void failDials(RaftTransportException cause) {
+        for (StreamType type : StreamType.values()) {
+            bench.peer.dialFailed(type, PeerBench.URL, cause);
+        }
+    }
+
+    private void stayAway(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            failDials(REFUSED);
+            bench.send(heartbeat(i));
+            bench.pass(999);
+        }
+    }
+
+    private void closeInboundGracefully() {
+        bench.accept(StreamType.MESSAGE).close(new Reopening());
+    }
+
+    @Test
+    void shouldLogOneWarningAndOneRecoveryPerCrash() {
+        lose(connect());
+        stayAway(600);
+        connect();
+
+        assertThat(log.warnings()).containsExactly("lost connection to peer 2: connection reset; reconnecting");
+        assertThat(log.texts())
+                .hasSize(3)
+                .startsWith("connected to peer 2")
+                .last()
+                .asString()
+                .matches("connected to peer 2 after 600\\d{3} ms \\(\\d+ messages dropped\\)");
+    }
+
+    @Test
+    void shouldNotLogRecoveryUntilBothStreamsAreOpen() {
+        stayAway(1);
+
+        bench.attach(StreamType.MESSAGE, new ScriptedSink());
+        bench.peer.dialFailed(StreamType.MSGAPP, PeerBench.URL, REFUSED);
+        assertThat(log.texts()).containsExactly("connection refused; retrying");
+
+        bench.attach(StreamType.MSGAPP, new ScriptedSink());
+        assertThat(log.texts()).hasSize(2);
+    }
+
+    @Test
+    void shouldWarnOnceWhenSilentPeerTimesOut() {
+        bench.peer.start();
+        connect();
+
+        bench.pass(10_000);
+        stayAway(10);
+
+        assertThat(log.warnings()).singleElement().asString().startsWith("peer 2 has been silent for");
+    }
+
+    @Test
+    void shouldNotWarnAboutCleanShutdown() {
+        List<OutboundStream> streams = connect();
+
+        closeInboundGracefully();
+        lose(streams);
+        stayAway(60);
+        streams = connect();
+
+        assertThat(log.warnings()).isEmpty();
+        assertThat(log.texts()).hasSize(3).contains("peer 2 has shut down");
+
+        lose(streams);
+        assertThat(log.warnings()).as("a later crash").hasSize(1);
+    }
+
+    @Test
+    void shouldWarnAboutCrashAfterStreamRenewal() {
+        List<OutboundStream> streams = connect();
+        closeInboundGracefully();
+        bench.accept(StreamType.MESSAGE);
+
+        lose(streams);
+
+        assertThat(log.warnings()).hasSize(1);
+    }
+
+    @Test
+    void shouldWarnWhenPeerRestartsMisconfigured() {
+        closeInboundGracefully();
+        stayAway(1);
+
+        failDials(new ClusterMismatchException("other cluster"));
+
+        assertThat(log.warnings()).containsExactly("other cluster; retrying");
+    }
+
+    @Test
+    void shouldLimitLinesWhenLinkFlaps() {
+        for (int i = 0; i < 100; i++) {
+            lose(connect());
+        }
+        assertThat(log.warnings()).hasSize(3);
+        assertThat(log.texts()).hasSize(7);
+
+        stayAway(6);
+        assertThat(log.warnings()).hasSize(4).last().asString().contains("similar messages suppressed");
+    }
+}
