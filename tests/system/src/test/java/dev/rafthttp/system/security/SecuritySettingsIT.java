@@ -193,7 +193,7 @@ class SecuritySettingsIT {
     }
 
     @ParameterizedTest
-    @MethodSource("openWays")
+    @MethodSource("allowedRequests")
     void shouldAcceptValidClientAndEnforceMessageLimit(Host host, RequestType type) throws Exception {
         RawPeer peer = peer(host, type, Client.VALID);
         if (type == RequestType.PULL_STREAM) {
