@@ -178,7 +178,7 @@ class SnapshotSenderIT {
             manager.start();
 
             assertThat(failureOf(send(snapshot(1), snapshotData, 10)))
-                    .hasMessageEndingWith("cannot be sent: OutOfMemoryError: of this test");
+                    .hasMessageEndingWith("to peer b2: OutOfMemoryError: of this test");
 
             expectReported(SnapshotStatus.FAILURE);
         }
@@ -613,7 +613,7 @@ class SnapshotSenderIT {
 
         assertThatThrownBy(() -> send(heartbeat(1), snapshotData, -1))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("the message is a MsgHeartbeat");
+                .hasMessageContaining("cannot send a MsgHeartbeat as a snapshot");
         assertThatThrownBy(() -> send(snapshot(1), snapshotData, -2))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("size is -2");

@@ -6,6 +6,7 @@ import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.Batch.Position;
 import dev.rafthttp.internal.protocol.Protocol;
+import dev.rafthttp.internal.util.Backoff;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
@@ -39,6 +40,9 @@ public final class BatchSender implements DialledStream, StreamSink {
     private static final int MAX_RETRIES = 3;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** Bounds the polling of a receiver that applies backpressure. Ours holds each poll for longer, so it adds no delay. */
+    private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** Sends the batches of one stream. */
     @FunctionalInterface
@@ -74,6 +78,7 @@ public final class BatchSender implements DialledStream, StreamSink {
     private final Transport transport;
     private final Listener listener;
     private final Mailbox mailbox;
+    private final Backoff polls;
 
     /** What has been written, from {@link #offset} on. */
     private final Queue<byte[]> pending = new ArrayDeque<>();
@@ -108,6 +113,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         this.transport = transport;
         this.listener = listener;
         this.mailbox = new Mailbox(environment.executor());
+        this.polls = new Backoff(RETRY_NANOS, MAX_POLL_NANOS, environment.random());
     }
 
     @Override
@@ -268,7 +274,21 @@ public final class BatchSender implements DialledStream, StreamSink {
             stream.responseEnded(new PeerUnreachableException("the stream has ended"));
             listener.lost();
         }
+        if (!backpressure) {
+            polls.reset();
+        } else if (!over && post.bytes == 0) {
+            long delay = polls.nextNanos() - (scheduler.nanoTime() - post.startNanos);
+            if (delay > 0) {
+                startAfter(delay, post, Position.MIDDLE, 0);
+            }
+        }
         postNext();
+    }
+
+    /** Starts a post after a delay, during which the previous one counts as in flight. */
+    private void startAfter(long delayNanos, Post previous, Position position, int bytes) {
+        underWay = previous;
+        previous.abort = scheduler.schedule(() -> previous.ended(() -> new Post(position, bytes).start()), delayNanos);
     }
 
     private void adaptSize(Post post) {
@@ -290,8 +310,7 @@ public final class BatchSender implements DialledStream, StreamSink {
             end(cause);
         } else {
             // The same bytes, because the receiver may have them, and may apply backpressure.
-            post.abort = scheduler.schedule(
-                    () -> post.ended(() -> new Post(post.position, post.bytes).start()), RETRY_NANOS * retries++);
+            startAfter(RETRY_NANOS * retries++, post, post.position, post.bytes);
         }
     }
 

@@ -2,22 +2,27 @@ package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.raftpb.Message;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
- * The part of an upload's content that has been read and not yet released, in a ring, and the digest of all before it.
- * So a stream that can be read only once is resumed as well as a file.
+ * Reads an upload's content into a ring buffer, and keeps the digest of the bytes that have been released. This lets an upload resume
+ * even if its data can be read only once.
  *
- * <p>Belongs to the upload's owner. Only a {@link #nextRegion read} runs on another thread, into a region that nobody
- * else uses.
+ * <p>The upload's executor owns the state. A read fills an otherwise unused region on another thread.
  */
 final class UploadBuffer {
     /** The JDK keeps a direct buffer of the size of a thread's largest read. */
     private static final int READ_BYTES = 128 << 10;
 
-    private final long size;
+    /** An upload that has to restart more often is unlikely ever to finish. */
+    private static final int MAX_REWINDS = 3;
+
+    private final SourceReader data;
     private final ByteBuffer trailer;
     private final byte[] ring;
     private final MessageDigest digest = Sha256.create();
@@ -25,10 +30,12 @@ final class UploadBuffer {
     private long start;
     private long end;
     private boolean isDataOver;
+    private boolean isReading;
+    private int rewinds;
 
-    /** @param size of the data; -1 if unknown */
-    UploadBuffer(Message message, long size, int capacity) {
-        this.size = size;
+    UploadBuffer(Message message, SourceReader data, int capacity) {
+        this.data = data;
+        long size = data.size();
         int messageBytes = message.getSerializedSize();
         trailer = ByteBuffer.allocate(messageBytes + Long.BYTES)
                 .put(message.toByteArray())
@@ -52,7 +59,7 @@ final class UploadBuffer {
         if (isDataOver) {
             return end + trailer.remaining();
         }
-        return size < 0 ? -1 : size + trailer.limit();
+        return data.size() < 0 ? -1 : data.size() + trailer.limit();
     }
 
     /** Whether {@link #end} is the end of the content. */
@@ -60,29 +67,31 @@ final class UploadBuffer {
         return isDataOver && !trailer.hasRemaining();
     }
 
-    boolean isFull() {
+    private boolean isFull() {
         return end - start == ring.length;
     }
 
-    /** Whether the data has more to give, and there is space for it. */
-    boolean wantsRead() {
-        return !isDataOver && !isFull();
-    }
-
-    /** Where the next read puts its bytes. Its result goes to {@link #filled}. */
-    ByteBuffer nextRegion() {
-        return ByteBuffer.wrap(ring, (int) (end % ring.length), Math.min(READ_BYTES, contiguousSpace()));
+    /** Starts a read, unless one is pending, the buffer is full or the data has ended. */
+    void read(Executor owner, Runnable succeeded, Consumer<IOException> failed) {
+        if (isReading || isDataOver || isFull()) {
+            return;
+        }
+        isReading = true;
+        ByteBuffer region = ByteBuffer.wrap(ring, (int) (end % ring.length), Math.min(READ_BYTES, contiguousSpace()));
+        data.read(
+                region,
+                count -> owner.execute(() -> {
+                    isReading = false;
+                    isDataOver = count < 0;
+                    end += Math.max(0, count);
+                    appendTrailer();
+                    succeeded.run();
+                }),
+                failed);
     }
 
     private int contiguousSpace() {
         return (int) Math.min(ring.length - (end - start), ring.length - end % ring.length);
-    }
-
-    /** Takes the result of a read: a number of bytes, or -1 at the end of the data. */
-    void filled(int count) {
-        isDataOver = count < 0;
-        end += Math.max(0, count);
-        appendTrailer();
     }
 
     private void appendTrailer() {
@@ -114,12 +123,26 @@ final class UploadBuffer {
         appendTrailer();
     }
 
-    /** Goes back to offset 0. Not during a read. */
-    void rewind() {
-        digest.reset();
-        trailer.rewind();
-        start = 0;
-        end = 0;
-        isDataOver = false;
+    /**
+     * Moves toward an offset by rewinding or by skipping bytes. Call again after each read, until the buffer contains the offset.
+     *
+     * @return false if the offset has been released and the data cannot be read again
+     */
+    boolean seek(long offset) {
+        if (offset < start && !isReading) {
+            if (!data.canRewind() || rewinds++ == MAX_REWINDS) {
+                return false;
+            }
+            data.rewind();
+            digest.reset();
+            trailer.rewind();
+            start = 0;
+            end = 0;
+            isDataOver = false;
+        }
+        while (offset > end && isFull() && !isAllRead()) {
+            release(end);
+        }
+        return true;
     }
 }

@@ -211,6 +211,11 @@ class BatchSenderTest {
 
         for (int i = 0; i < 5; i++) {
             assertThat(respond(0, false).body().remaining()).isZero();
+            int millis = 1;
+            for (; underWay.isEmpty() && millis < 1_000; millis++) {
+                bench.pass(1);
+            }
+            assertThat(millis).as("backoff").isBetween(8 << Math.min(i, 3), 250);
         }
 
         assertThat(bench.status(Lane.MESSAGE).queuedMessages()).isGreaterThan(12);

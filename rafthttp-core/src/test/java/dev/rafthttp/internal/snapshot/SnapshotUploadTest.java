@@ -24,6 +24,7 @@ import dev.rafthttp.internal.snapshot.UploadResponse.Refused;
 import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
+import dev.rafthttp.testkit.LogLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -34,12 +35,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The sender and the receiver of uploads together, in virtual time. */
@@ -56,6 +59,8 @@ class SnapshotUploadTest {
     private final SnapshotSender sender = new SnapshotSender(receiver.environment, peer, pacing, new Client());
     private final List<Part> parts = new ArrayList<>();
     private Predicate<UploadRequest> losesResponse = request -> false;
+    private boolean isAlwaysPending;
+    private int requests;
 
     /** Each request takes a millisecond. */
     private final class Client implements SnapshotClient {
@@ -66,6 +71,11 @@ class SnapshotUploadTest {
 
         @Override
         public Cancellable request(URI url, UploadRequest request, Outcome outcome) {
+            requests++;
+            if (isAlwaysPending) {
+                return receiver.member.scheduler.schedule(
+                        () -> outcome.responded(UploadResponse.Status.PENDING), 1_000_000);
+            }
             if (request instanceof Part part) {
                 parts.add(part);
             }
@@ -154,7 +164,7 @@ class SnapshotUploadTest {
 
         receiver.pass(ofMinutes(11));
 
-        assertFailed(outcome, "has made no progress");
+        assertFailed(outcome, "timed out without progress");
         assertReported(FAILURE);
     }
 
@@ -168,7 +178,7 @@ class SnapshotUploadTest {
         assertThat(progress().lastError()).contains("reset");
         receiver.pass(ofSeconds(2));
 
-        assertFailed(outcome, "at byte 0; the last error: reset");
+        assertFailed(outcome, "at byte 0; last error: reset");
         assertReported(FAILURE);
     }
 
@@ -249,7 +259,7 @@ class SnapshotUploadTest {
         CompletableFuture<Void> second = send(1, data);
         receiver.pass(ofSeconds(1));
 
-        assertFailed(first, "has to begin again, but its data is a stream");
+        assertFailed(first, "the upload cannot restart");
         assertThat(second).isCompleted();
         assertThat(receiver.received).containsExactly(data);
         assertReported(FAILURE, FINISH);
@@ -321,5 +331,34 @@ class SnapshotUploadTest {
 
         assertFailed(outcome, "more bytes are needed");
         assertThat(receiver.files()).containsExactly(stored);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldBackOffWhenRequestsFailOrStayPending(boolean isPending) {
+        isAlwaysPending = isPending;
+        losesResponse = request -> !parts.isEmpty();
+        CompletableFuture<Void> outcome = send(1, data(1, 100));
+
+        receiver.pass(ofSeconds(10));
+
+        assertThat(outcome).isNotDone();
+        assertThat(requests).isBetween(10, 50);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "7, 0"})
+    void shouldLogOnlyUngroupedSnapshotsAtInfo(long group, int lines) {
+        try (LogLines log = LogLines.named("dev.rafthttp.internal.snapshot")) {
+            CompletionStage<Boolean> outcome = sender.send(
+                    group,
+                    UploadFixture.message(1),
+                    SnapshotSource.of(data(1, 100).newInput(), 100),
+                    false);
+            receiver.pass(ofSeconds(1));
+
+            assertThat(outcome).isCompleted();
+            assertThat(log.texts()).hasSize(lines);
+        }
     }
 }

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 final class UploadFixture implements AutoCloseable {
     final PeerFixture member = new PeerFixture();
     final PeerEnvironment environment =
-            member.environment(config -> config, task -> member.scheduler.schedule(task, 0));
+            member.environment(config -> config.groups(true), task -> member.scheduler.schedule(task, 0));
     final Peer sender = newPeer();
     final FileSnapshotStore store;
 

@@ -37,7 +37,7 @@ class ResumedSnapshotIT {
             EtcdMember follower = createLaggingFollower(relayed);
             elapsed = restartOnUnstableLink(relayed, follower, () -> logged(follower, APPLIED) > 0);
             relayed.assertSameHash();
-            Pattern resumed = Pattern.compile("was interrupted at byte [1-9].* and is resumed");
+            Pattern resumed = Pattern.compile("interrupted at byte [1-9].*; resuming");
             assertThat(relayed.topology().relays()).anyMatch(relay -> relay.logged(resumed) > 0);
             System.out.printf("with relays: caught up after %s, %d snapshots failed%n", elapsed, failed(relayed));
         }
