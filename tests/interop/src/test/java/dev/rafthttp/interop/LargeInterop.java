@@ -21,7 +21,7 @@ abstract class LargeInterop extends ClusterScenarios {
 
     private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that it dials again");
     private static final Pattern DIAL_TIMEOUT =
-            Pattern.compile("did not (respond|accept) within|not opened again|(?i:timeout)");
+            Pattern.compile("did not (respond|accept) within|failed to reopen|timed out waiting for a stream|(?i:timeout)");
 
     LargeInterop(Topology.Form form) {
         super(form);

@@ -4,468 +4,319 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.internal.util.Mailbox;
+import dev.rafthttp.internal.util.Scheduler;
+import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Couples the two halves of a {@link Link}: its messages arrive on the <em>source</em> and leave on the <em>sink</em>.
- * When one half closes, the other is closed too, so that members notice the same as on a direct link.
+ * Opens and closes the two streams of a {@link Link} together, so that members observe the same as on a direct
+ * connection. Messages arrive on the <em>source</em> and leave on the <em>sink</em>.
  *
- * <h2>Which half opens first</h2>
+ * <p>In etcd's dialect the reader dials, so demand comes first: the source opens only while a reader is waiting or the
+ * sink is open. A waiting reader is accepted once the source is open.
  *
- * The sink, because in etcd's dialect the reader dials: first a reader asks for the messages, then the relay asks for them.
+ * <p>A stream that closes with {@link Reopening} does not close the other one, so each can switch certificates without
+ * losing messages (ADR 6).
  *
- * <pre>
- *   relay             sink                           source
- *   alone             B asks at A's frontend, waits     dialled then; its response is B's response
- *   beside the reader B asks at A's frontend, waits     the other relay's push is accepted then; its first byte is B's response
- *   beside the writer dialled, again and again       dialled when the sink is open
- * </pre>
- *
- * <p>An accepted sink is attached a moment later, perhaps by another thread. The source is {@linkplain #whenAttached not read}
- * until then, because its messages would have no route.
- *
- * <h2>New certificates</h2>
- *
- * A half that closes with a {@link Reopening} still counts as open for {@link #REOPENING}. So each half gets new
- * certificates by itself, and no message is lost in the other one; docs/adr/0006.
- *
- * <h2>Which thread acts</h2>
- *
- * Events come on any thread, also while another event is handled. They are queued. A thread that finds no other thread handling events
- * handles all that are queued. So the state needs no lock, and no thread waits.
+ * <p>Thread-safe. A {@link Mailbox} owns the state.
  */
 final class Coupling {
-    private static final Logger LOG = LoggerFactory.getLogger(Coupling.class);
-
-    /** The pause before a lost or refused sink is dialled again. A member that comes back asks as often. */
-    private static final Duration REDIAL = Duration.ofMillis(100);
-
-    /** The same if only the source is missing, perhaps for as long as a member is away. */
-    private static final Duration REDIAL_WITHOUT_SOURCE = Duration.ofSeconds(1);
-
-    /** How long a half may take to open again. WIRE: a member needs as long to notice a silent stream. */
-    private static final Duration REOPENING = Duration.ofSeconds(5);
+    /** How long one stream may wait for the other. WIRE: etcd closes a silent stream after the same time. */
+    private static final Duration HALF_OPEN_TIMEOUT = Duration.ofSeconds(5);
 
     private final Link link;
-    private final End source;
-    private final End sink;
-    private final Timer timer;
+    private final Streams streams;
+    private final Scheduler scheduler;
     private final Listener listener;
-    private final Queue<Runnable> events = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final Mailbox mailbox;
 
-    // Owned by the thread that handles events.
-    private final List<Runnable> unread = new ArrayList<>();
-    private State state = State.IDLE;
-    private @Nullable StreamRequest asked;
-    private boolean sinkOpen;
-    private boolean sinkAwaited;
-    private long reopenings;
-    private Duration redial = REDIAL;
-    private boolean closed;
-    private volatile boolean attached;
-    private @Nullable Throwable end;
+    private Source source = Source.CLOSED;
+    private Sink sink = Sink.CLOSED;
+    private volatile Status status = Status.DETACHED;
 
-    /** The response to the next offer of a source; null for the usual one. */
-    private @Nullable RaftTransportException notice;
+    /** The reader's request for a sink, until it is accepted or rejected. */
+    private @Nullable StreamRequest reader;
 
-    /** The state of the source. */
-    private enum State {
-        /** There is none. */
-        IDLE,
-        /** Dialled, or accepted but without a byte yet. */
+    private @Nullable CompletableFuture<Void> readable;
+    private @Nullable Cancellable halfOpenTimer;
+
+    private enum Source {
+        CLOSED,
+        /** Dialed, or accepted and waiting for its first byte. */
         OPENING,
         OPEN,
-        /** Closed, but it is being opened again. */
-        AWAITED,
-        /** Told to close, but not closed yet. */
+        REOPENING,
+        /** Closed by this class. The next source cannot open until the transport confirms that. */
         CLOSING
     }
 
-    /** One half, which the coupling dials and closes. Does not block. */
-    interface End {
-        /** Whether the relay dials it, and not another process. */
-        boolean isDialled();
-
-        /** Dials it, once. */
-        void dial();
-
-        /** Closes it, if it is open. */
-        void close(Throwable cause);
+    private enum Sink {
+        CLOSED,
+        OPEN,
+        REOPENING
     }
 
-    /** Calls back later, on a thread of its own. */
-    @FunctionalInterface
-    interface Timer {
-        void after(Duration pause, Runnable task);
+    private enum Status {
+        DETACHED,
+        ATTACHED,
+        REMOVED
     }
 
-    /** Is told when messages can pass, and when they no longer can; in order, and must not block. */
+    /** Controls the streams of the link. Must not block. */
+    interface Streams {
+        /** Dials the source once. Returns false if another relay offers it instead. */
+        boolean dialSource();
+
+        void closeSource(Throwable cause);
+
+        void closeSink(Throwable cause);
+    }
+
+    /** Notified, in order, when the link starts and stops carrying messages. Must not block. */
     interface Listener {
-        /** Both halves are open. */
         void attached(Link link);
 
-        /** One of the halves has closed, and the other one is closed for it. */
         void detached(Link link, Throwable cause);
     }
 
-    Coupling(Link link, End source, End sink, Timer timer, Listener listener) {
+    Coupling(Link link, Streams streams, Scheduler scheduler, Listener listener) {
         this.link = link;
-        this.source = source;
-        this.sink = sink;
-        this.timer = timer;
+        this.streams = streams;
+        this.scheduler = scheduler;
         this.listener = listener;
+        this.mailbox = new Mailbox(turn -> scheduler.schedule(turn, 0));
     }
 
-    /** Whether both halves are open. Any thread. */
     boolean isAttached() {
+        return status == Status.ATTACHED;
+    }
+
+    /** Completes when the source may be read. Until the sink is open, its messages would have no route. */
+    CompletionStage<Void> whenAttached() {
+        CompletableFuture<Void> attached = new CompletableFuture<>();
+        post(() -> readable = attached);
         return attached;
     }
 
-    /** Begins to dial the sink, if the relay dials it. Call once. */
-    void start() {
-        if (sink.isDialled()) {
-            act(sink::dial);
-        }
-    }
-
-    /** One of the members is gone: nothing is dialled any more. Its streams end with its proxy. */
-    void close() {
-        act(() -> {
-            PeerUnreachableException removed =
-                    new PeerUnreachableException("a member of " + link + " has been removed");
-            closed = true;
-            ends(removed);
-            refuseAsked(removed);
+    void onSinkRequested(StreamRequest request) {
+        post(() -> {
+            reject(new PeerUnreachableException("replaced by a newer request for the same stream"));
+            if (status == Status.REMOVED) {
+                request.refuse(removed());
+            } else if (sink == Sink.REOPENING) {
+                request.accept();
+            } else {
+                reader = request;
+                if (hasSource()) {
+                    closeBoth(new PeerUnreachableException("the reader of " + link + " requested a new stream"));
+                }
+            }
         });
     }
 
-    /**
-     * Closes a sink that the relay has dialled, and dials it again. Does nothing to a sink that the reader dials, or while
-     * messages pass. The source may be being dialled, and goes on: etcd complains of a dial that is given up.
-     */
-    void dialSinkAgain(RaftTransportException cause) {
-        act(() -> {
-            if (sink.isDialled() && !hasSource()) {
-                ends(cause);
+    void onSinkOpened() {
+        post(() -> sink = Sink.OPEN);
+    }
+
+    /** Also called when dialing the sink fails. */
+    void onSinkClosed(Throwable cause) {
+        post(() -> {
+            if (cause instanceof Reopening && isAttached()) {
+                sink = Sink.REOPENING;
+            } else if (sink != Sink.CLOSED) {
+                // In state CLOSED, the event is about an earlier sink and must not disturb the next one.
+                sink = Sink.CLOSED;
+                closeSource(asFailure(cause));
+            }
+        });
+    }
+
+    /** Accepts the source that another relay offers, or rejects it with {@code rejection} if it is not needed. */
+    void onSourceOffered(StreamRequest offer, RaftTransportException rejection) {
+        post(() -> {
+            if (source == Source.REOPENING) {
+                offer.accept();
+            } else if (needsSource()) {
+                source = Source.OPENING;
+                offer.accept();
+            } else {
+                offer.refuse(rejection);
+                if (source != Source.CLOSED) {
+                    // The other relay noticed the loss of the previous stream first.
+                    closeBoth(new PeerUnreachableException("the writer of " + link + " offered a new stream"));
+                }
+            }
+        });
+    }
+
+    void onSourceOpened() {
+        post(() -> {
+            if (source == Source.REOPENING || (source == Source.OPENING && hasDemand())) {
+                source = Source.OPEN;
+                StreamRequest waiting = reader;
+                reader = null;
+                if (waiting != null) {
+                    waiting.accept();
+                }
+            } else if (source == Source.OPEN) {
+                // The previous stream broke during a renewal, and its close event is still to come.
+                closeBoth(notReopened());
+            } else {
+                closeSource(new PeerUnreachableException("no reader is waiting for " + link));
+            }
+        });
+    }
+
+    /** Passes the writer's rejection on to the reader. */
+    void onSourceDialFailed(RaftTransportException cause) {
+        post(() -> {
+            if (source == Source.OPENING) {
+                reject(cause);
+            }
+            sourceLost(cause);
+        });
+    }
+
+    void onSourceClosed(Throwable cause) {
+        post(() -> {
+            if (cause instanceof Reopening && isAttached()) {
+                source = Source.REOPENING;
+            } else {
+                sourceLost(asFailure(cause));
+            }
+        });
+    }
+
+    /** Rejects the waiting reader, if there is one. */
+    void rejectReader(RaftTransportException cause) {
+        post(() -> reject(cause));
+    }
+
+    /** Closes the sink unless it carries messages. A dial of the source continues: etcd logs abandoned dials. */
+    void closeIdleSink(Throwable cause) {
+        post(() -> {
+            if (!hasSource()) {
                 closeSink(cause);
             }
         });
     }
 
-    /** The reader asks for the messages. */
-    void sinkAsked(StreamRequest request) {
-        act(() -> {
-            refuseAsked(new PeerUnreachableException("replaced by a newer request for the same stream"));
-            if (closed || sink.isDialled()) {
-                request.refuse(new PeerUnreachableException("this relay does not wait for requests for " + link));
-                return;
-            }
-            if (sinkAwaited) {
-                request.accept();
-                return;
-            }
-            asked = request;
-            if (hasSource()) {
-                closeBoth(new PeerUnreachableException("the reader of " + link + " has asked for a newer stream"));
-            }
-            dialIfWanted();
+    /** Ends the coupling because one of its members was removed. The streams close with that member's proxy. */
+    void remove() {
+        post(() -> {
+            detach(removed());
+            status = Status.REMOVED;
+            reject(removed());
         });
     }
 
-    /** The other relay, beside the writer, offers the messages. */
-    void sourceAsked(StreamRequest request) {
-        act(() -> {
-            RaftTransportException told = notice;
-            notice = null;
-            if (told != null && state == State.IDLE && asked == null) {
-                request.refuse(told);
-                return;
-            }
-            if (state == State.AWAITED && !source.isDialled()) {
-                state = State.OPEN;
-                request.accept();
-                return;
-            }
-            if (state == State.IDLE && asked != null && !source.isDialled()) {
-                state = State.OPENING;
-                request.accept();
-                return;
-            }
-            request.refuse(new PeerUnreachableException("nobody asks for " + link));
-            if (state != State.IDLE && !source.isDialled()) {
-                // The other relay has noticed before this one that the old stream is lost.
-                closeBoth(new PeerUnreachableException("the writer of " + link + " offers a newer stream"));
-            }
+    private void post(Runnable event) {
+        mailbox.execute(() -> {
+            event.run();
+            advance();
         });
     }
 
-    /** The sink is open. */
-    void sinkOpened() {
-        act(() -> {
-            sinkOpen = true;
-            sinkAwaited = false;
-            dialIfWanted();
-        });
-    }
-
-    /** The sink, which the relay dialled, has not been accepted. */
-    void sinkRefused() {
-        act(() -> {
-            if (sinkAwaited) {
-                sinkIsOver(notReopened());
-            }
-            redialSink();
-        });
-    }
-
-    /** The sink is closed. */
-    void sinkClosed(Throwable cause) {
-        act(() -> {
-            if (cause instanceof Reopening && attached) {
-                sinkAwaited = true;
-                limitReopening();
-                if (sink.isDialled()) {
-                    sink.dial();
-                }
-                return;
-            }
-            // If the sink is not open, this side has closed it, and a newer one may be on its way.
-            if (sinkOpen) {
-                sinkIsOver(asFailure(cause));
-            }
-            redialSink();
-        });
-    }
-
-    /** The source is open. */
-    void sourceOpened() {
-        act(() -> {
-            if (state == State.OPEN && source.isDialled()) {
-                // The stream before this one has broken while it was renewed, and its end is still to be told.
-                closeBoth(notReopened());
-                return;
-            }
-            if (hasSource()) {
-                state = State.OPEN;
-                return;
-            }
-            StreamRequest request = asked;
-            if (state != State.OPENING || (request == null && !sinkOpen)) {
-                closeSource(new PeerUnreachableException("nobody asks for " + link + " any more"));
-                return;
-            }
-            state = State.OPEN;
-            redial = REDIAL;
-            if (request != null) {
-                asked = null;
-                request.accept();
-            }
-        });
-    }
-
-    /** Completes when both halves are open. If the sink does not open in time, the source is closed instead. */
-    CompletionStage<Void> whenAttached() {
-        CompletableFuture<Void> readable = new CompletableFuture<>();
-        Runnable reader = () -> readable.complete(null);
-        act(() -> {
-            unread.add(reader);
-            if (!attached) {
-                timer.after(REOPENING, () -> act(() -> giveUpOnSink(reader)));
-            }
-        });
-        return readable;
-    }
-
-    private void giveUpOnSink(Runnable reader) {
-        if (unread.remove(reader) && state == State.OPEN) {
-            closeBoth(new PeerUnreachableException("the stream to the reader of " + link + " has not opened"));
+    /** Takes the steps that follow from the current state. Runs after every event. */
+    private void advance() {
+        if (needsSource() && streams.dialSource()) {
+            source = Source.OPENING;
+        }
+        if (status == Status.DETACHED && source == Source.OPEN && sink == Sink.OPEN) {
+            status = Status.ATTACHED;
+            listener.attached(link);
+        }
+        if (isAttached() && readable != null) {
+            readable.complete(null);
+            readable = null;
+        }
+        if (isHalfOpen() && halfOpenTimer == null) {
+            halfOpenTimer = scheduler.schedule(() -> post(this::closeIfHalfOpen), HALF_OPEN_TIMEOUT.toNanos());
+        } else if (!isHalfOpen() && halfOpenTimer != null) {
+            halfOpenTimer.cancel();
+            halfOpenTimer = null;
         }
     }
 
-    /** The source, which the relay dialled, has not been accepted. */
-    void sourceRefused(RaftTransportException cause) {
-        act(() -> {
-            if (state == State.OPENING) {
-                redial = REDIAL_WITHOUT_SOURCE;
-                refuseAsked(cause);
-            }
-            sourceIsOver(cause);
-        });
+    private boolean hasDemand() {
+        return status != Status.REMOVED && (reader != null || sink != Sink.CLOSED);
     }
 
-    /** The source is closed. */
-    void sourceClosed(Throwable cause) {
-        act(() -> {
-            if (cause instanceof Reopening && attached) {
-                state = State.AWAITED;
-                limitReopening();
-            } else {
-                sourceIsOver(asFailure(cause));
-            }
-        });
-    }
-
-    /** Tells a waiting reader why it gets no stream. */
-    void refuse(RaftTransportException cause) {
-        act(() -> refuseAsked(cause));
-    }
-
-    /** Refuses the next offer of the other relay with this cause, if it comes soon and the reader does not ask for it. */
-    @SuppressWarnings("ReferenceEquality") // a later notice has its own timer
-    void refuseNextSource(RaftTransportException cause) {
-        act(() -> {
-            notice = cause;
-            timer.after(REOPENING, () -> act(() -> notice = notice == cause ? null : notice));
-        });
+    private boolean needsSource() {
+        return source == Source.CLOSED && hasDemand();
     }
 
     private boolean hasSource() {
-        return state == State.OPEN || state == State.AWAITED;
+        return source == Source.OPEN || source == Source.REOPENING;
     }
 
-    private void limitReopening() {
-        long number = ++reopenings;
-        timer.after(REOPENING, () -> act(() -> giveUp(number)));
+    private boolean isHalfOpen() {
+        return status != Status.REMOVED && hasSource() && (source != Source.OPEN || sink != Sink.OPEN);
     }
 
-    private void giveUp(long reopening) {
-        if (attached && reopening == reopenings && (sinkAwaited || state == State.AWAITED)) {
-            closeBoth(notReopened());
+    private void closeIfHalfOpen() {
+        if (isHalfOpen()) {
+            closeBoth(new PeerUnreachableException("timed out waiting for a stream of " + link + " to open"));
         }
     }
 
-    /** Why the other half is closed. That is never opened again by itself. */
-    private Throwable asFailure(Throwable cause) {
-        return cause instanceof Reopening ? notReopened() : cause;
-    }
-
-    private PeerUnreachableException notReopened() {
-        return new PeerUnreachableException("a half of " + link + " has ended, and was not opened again");
-    }
-
-    private void sinkIsOver(Throwable cause) {
-        sinkOpen = false;
-        sinkAwaited = false;
-        ends(cause);
-        closeSource(cause);
-    }
-
-    private void sourceIsOver(Throwable cause) {
-        if (hasSource() || state == State.OPENING) {
-            LOG.debug("the source of {} is closed: {}", link, cause.getMessage());
-            ends(cause);
-            // The sink's own messages name only the reader, which is not the one that has failed.
+    private void sourceLost(Throwable cause) {
+        if (hasSource() || source == Source.OPENING) {
+            detach(cause);
+            // The sink's own log lines name only the reader, which is not the member that failed.
             closeSink(new PeerUnreachableException(
-                    "its source, the stream from member " + link.from() + ", has ended: " + cause.getMessage(), cause));
+                    "stream from member " + link.from() + " closed: " + cause.getMessage(), cause));
         }
-        state = State.IDLE;
-        dialIfWanted();
+        source = Source.CLOSED;
     }
 
     private void closeBoth(Throwable cause) {
-        ends(cause);
         closeSink(cause);
         closeSource(cause);
     }
 
     private void closeSink(Throwable cause) {
-        sinkOpen = false;
-        sinkAwaited = false;
-        sink.close(cause);
+        detach(cause);
+        sink = Sink.CLOSED;
+        streams.closeSink(cause);
     }
 
     private void closeSource(Throwable cause) {
-        if (state == State.OPENING || state == State.OPEN) {
-            state = State.CLOSING;
-        } else if (state == State.AWAITED) {
-            // There may be no stream whose end would be told.
-            state = State.IDLE;
-        }
-        source.close(cause);
+        detach(cause);
+        // While reopening, there may be no stream that could confirm the close.
+        source = source == Source.CLOSED || source == Source.REOPENING ? Source.CLOSED : Source.CLOSING;
+        streams.closeSource(cause);
     }
 
-    private void redialSink() {
-        if (sink.isDialled() && !closed) {
-            timer.after(
-                    redial,
-                    () -> act(() -> {
-                        if (!closed) {
-                            sink.dial();
-                        }
-                    }));
+    private void detach(Throwable cause) {
+        if (isAttached()) {
+            status = Status.DETACHED;
+            listener.detached(link, cause);
         }
     }
 
-    private void dialIfWanted() {
-        if (!closed && state == State.IDLE && source.isDialled() && (asked != null || sinkOpen)) {
-            state = State.OPENING;
-            source.dial();
+    private void reject(RaftTransportException cause) {
+        StreamRequest waiting = reader;
+        reader = null;
+        if (waiting != null) {
+            waiting.refuse(cause);
         }
     }
 
-    private void refuseAsked(RaftTransportException cause) {
-        StreamRequest request = asked;
-        if (request != null) {
-            asked = null;
-            request.refuse(cause);
-        }
+    /** A {@link Reopening} must not reach the other stream, which would then wait for a successor. */
+    private Throwable asFailure(Throwable cause) {
+        return cause instanceof Reopening ? notReopened() : cause;
     }
 
-    /** Keeps the first cause, which is the one that the members notice. */
-    private void ends(Throwable cause) {
-        if (end == null) {
-            end = cause;
-        }
+    private PeerUnreachableException notReopened() {
+        return new PeerUnreachableException("failed to reopen a stream of " + link);
     }
 
-    private void tellListener() {
-        boolean isAttached = !closed && sinkOpen && hasSource();
-        if (isAttached && !attached) {
-            end = null;
-            attached = true;
-            listener.attached(link);
-        } else if (!isAttached && attached) {
-            Throwable cause = end;
-            attached = false;
-            listener.detached(link, cause == null ? new PeerUnreachableException("closed") : cause);
-        }
-        while (attached && !unread.isEmpty()) {
-            unread.remove(0).run();
-        }
-    }
-
-    private void act(Runnable event) {
-        events.add(event);
-        if (waiting.getAndIncrement() != 0) {
-            return;
-        }
-        do {
-            Runnable next = events.remove();
-            try {
-                next.run();
-                tellListener();
-            } catch (RuntimeException | Error e) {
-                // If an error left this method, no thread would ever handle an event of this link again.
-                LOG.error("an event of {} failed; its streams may stay closed until they are asked for again", link, e);
-            }
-        } while (waiting.decrementAndGet() != 0);
-    }
-
-    @Override
-    public String toString() {
-        // For people only: the state may change while it is read.
-        return "coupling of " + link + ", source " + state + ", sink " + (sinkOpen ? "open" : "not open")
-                + (closed ? ", closed" : "");
+    private PeerUnreachableException removed() {
+        return new PeerUnreachableException("a member of " + link + " has been removed");
     }
 }

@@ -11,8 +11,9 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.relay.StreamCoupler;
-import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
+import dev.rafthttp.internal.util.Scheduler;
 import dev.rafthttp.spi.PeerListener;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,34 +21,47 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All couplings. Passes each event of a member proxy's stream to the coupling that the stream belongs to. Any thread.
+ * Routes the stream events of all member proxies to the {@link Coupling} of their link. For a link from A to B, the
+ * source runs from A to B's proxy, and the sink from A's proxy to B. The topology determines who opens them:
  *
- * <p>For a link from A to B, the source is the stream from A to B's proxy, and the sink is the stream from A's
- * member proxy to B. This holds in both forms of a relay.
+ * <pre>
+ *   relay       source                    sink
+ *   alone       dialed by this relay      requested by B
+ *   beside B    offered by A's relay      requested by B
+ *   beside A    dialed by this relay      dialed by an {@link UplinkDialer}
+ * </pre>
+ *
+ * <p>Thread-safe.
  */
 final class Couplings {
     private static final Logger LOG = LoggerFactory.getLogger(Couplings.class);
 
+    /** Several redial intervals of the other relay. */
+    private static final Duration REMOVAL_NOTICE_TTL = Duration.ofSeconds(5);
+
     private final Topology topology;
     private final Function<MemberId, Optional<StreamControl>> streams;
-    private final Coupling.Timer timer;
+    private final Scheduler scheduler;
     private final RelayEvents events;
     private final TargetListener targets;
     private final OutageLog outages = new OutageLog();
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
+    private final Map<Link, UplinkDialer> dialers = new ConcurrentHashMap<>();
 
-    /** The etcd versions that the members have announced. Their member proxies announce the same. */
+    /** The etcd version that each member announced. Its proxy announces the same. */
     private final Map<MemberId, ServerVersion> versions = new ConcurrentHashMap<>();
 
-    /** For people: the members of which another member has said that they are removed, and has not accepted them since. */
+    /** Members that another member rejected as removed and has not accepted since. Only used for the status. */
     private final Map<MemberId, Removal> removals = new ConcurrentHashMap<>();
 
-    /** Is told what the dials of streams reveal about the members' targets. Must not block. */
+    /** Rejections to pass on to another relay when it next offers the source of a link. */
+    private final Map<Link, RaftTransportException> removalNotices = new ConcurrentHashMap<>();
+
+    /** Notified of what dials reveal about the members' targets. Must not block. */
     interface TargetListener {
         /** The target has accepted a stream request that was addressed to the member. */
         default void confirmed(MemberId member) {}
@@ -56,56 +70,55 @@ final class Couplings {
         default void suspected(MemberId member) {}
     }
 
-    /** @param streams gives the streams of a member's proxy, if there is one now */
+    /** @param streams returns the streams of a member's proxy, or empty if the member has no proxy */
     Couplings(
             Topology topology,
             Function<MemberId, Optional<StreamControl>> streams,
-            Coupling.Timer timer,
+            Scheduler scheduler,
             RelayEvents events,
             TargetListener targets) {
         this.topology = topology;
-        this.targets = targets;
         this.streams = streams;
-        this.timer = timer;
+        this.scheduler = scheduler;
         this.events = events;
+        this.targets = targets;
     }
 
-    /** The coupler for the proxy of a member. */
+    /** Returns the coupler for a member's proxy. */
     StreamCoupler of(MemberId proxied, PostForwarder forwarder) {
         return new ProxyCoupler(proxied, forwarder);
     }
 
-    /** A member's proxy begins to talk to another member. Call once, until one of them is forgotten. */
-    void met(MemberId proxied, MemberId other) {
-        Stream.of(StreamType.values())
-                .forEach(type -> coupling(new Link(proxied, other, type)).start());
-    }
-
-    /** The etcd version that a member has announced; empty before its first stream. */
-    Optional<ServerVersion> versionOf(MemberId member) {
-        return Optional.ofNullable(versions.get(member));
-    }
-
-    /** The other relays have been told another version. They are told the new one when a stream is dialled. */
-    private void versionChanged(MemberId member) {
-        couplings.forEach((link, coupling) -> {
-            if (link.from().equals(member)) {
-                coupling.dialSinkAgain(new PeerUnreachableException("member " + member + " announces another version"));
+    /** Creates the links from a member to a peer. Call once, or again after one of them was forgotten. */
+    void addPeer(MemberId proxied, MemberId peer) {
+        for (StreamType type : StreamType.values()) {
+            Link link = new Link(proxied, peer, type);
+            getOrCreate(link);
+            if (!topology.isDirect(peer)) {
+                UplinkDialer dialer = new UplinkDialer(scheduler, () -> dialSink(link));
+                dialers.put(link, dialer);
+                dialer.dial();
             }
-        });
+        }
     }
 
-    /** A member has been removed. */
+    /** Discards the links and all other state of a removed member. */
     void forget(MemberId member) {
         versions.remove(member);
         outages.forget(member);
         forgetRemoval(member);
         couplings.forEach((link, coupling) -> {
             if (link.from().equals(member) || link.to().equals(member)) {
+                Optional.ofNullable(dialers.remove(link)).ifPresent(UplinkDialer::stop);
                 couplings.remove(link, coupling);
-                coupling.close();
+                coupling.remove();
             }
         });
+    }
+
+    /** Returns the etcd version that a member announced, or empty before its first stream. */
+    Optional<ServerVersion> versionOf(MemberId member) {
+        return Optional.ofNullable(versions.get(member));
     }
 
     Map<MemberId, Removal> removals() {
@@ -116,38 +129,7 @@ final class Couplings {
         removals.remove(member);
     }
 
-    /**
-     * Passes one response on which says that a member has been removed. The member waits for a stream from the one who said so. If
-     * it waits at another relay, that relay is told when it next dials the opposite direction.
-     */
-    private void passOnRemoval(Link asked, RemovedMemberException cause) {
-        Removal removal = Removal.told(asked.to(), cause);
-        if (removals.putIfAbsent(asked.to(), removal) == null) {
-            LOG.warn(
-                    "member {} has been removed from its cluster, as another member says, and is told so: {}",
-                    asked.to(),
-                    cause.getMessage());
-            events.memberRemoved(removal);
-        }
-        if (topology.isDirect(asked.to())) {
-            tell(asked, coupling -> coupling.refuse(cause));
-        } else {
-            tell(new Link(asked.to(), asked.from(), asked.type()), coupling -> coupling.refuseNextSource(cause));
-        }
-    }
-
-    /**
-     * Tells a coupling what happened to its streams, if it exists. Only {@link #met} and a request create one. A late
-     * event of a removed member must not, because the new coupling would dial that member for ever.
-     */
-    private void tell(Link link, Consumer<Coupling> event) {
-        Coupling coupling = couplings.get(link);
-        if (coupling != null) {
-            event.accept(coupling);
-        }
-    }
-
-    /** Returns whether a stream from a member carries messages now. */
+    /** Returns whether any link from the member is carrying messages. */
     boolean isAttachedFrom(MemberId member) {
         return couplings.entrySet().stream()
                 .anyMatch(each ->
@@ -158,11 +140,60 @@ final class Couplings {
         return couplings.values().stream().anyMatch(Coupling::isAttached);
     }
 
-    private Coupling coupling(Link link) {
-        return couplings.computeIfAbsent(link, any -> {
-            SourceEnd source = new SourceEnd(link);
-            return new Coupling(link, source, new SinkEnd(link), timer, events);
-        });
+    private Coupling getOrCreate(Link link) {
+        return couplings.computeIfAbsent(link, key -> new Coupling(link, new LinkStreams(link), scheduler, events));
+    }
+
+    /** Never creates a coupling, because late events of a removed member would leak it. */
+    private void withCoupling(Link link, Consumer<Coupling> event) {
+        Optional.ofNullable(couplings.get(link)).ifPresent(event);
+    }
+
+    private void withDialer(Link link, Consumer<UplinkDialer> event) {
+        Optional.ofNullable(dialers.get(link)).ifPresent(event);
+    }
+
+    private void dialSink(Link link) {
+        streams.apply(link.from())
+                .ifPresentOrElse(
+                        control -> control.dial(link.to(), link.type()),
+                        () -> onSinkClosed(link, noProxy(link.from())));
+    }
+
+    private void onSinkClosed(Link link, Throwable cause) {
+        withCoupling(link, coupling -> coupling.onSinkClosed(cause));
+        withDialer(link, dialer -> dialer.redial(cause));
+    }
+
+    /** Redials the idle uplinks of a member. Other relays learn its version only from a dial. */
+    private void onVersionChanged(MemberId member) {
+        Throwable cause = new PeerUnreachableException("version of member " + member + " changed");
+        dialers.keySet().stream()
+                .filter(link -> link.from().equals(member))
+                .forEach(link -> withCoupling(link, coupling -> coupling.closeIdleSink(cause)));
+    }
+
+    /**
+     * Tells the reader of a link that the writer rejects it as removed. A reader behind an uplink is told when its relay
+     * next dials the opposite direction.
+     */
+    private void forwardRemoval(Link link, RemovedMemberException cause) {
+        Removal removal = Removal.told(link.to(), cause);
+        if (removals.putIfAbsent(link.to(), removal) == null) {
+            LOG.warn("member {} was rejected as removed from the cluster: {}", link.to(), cause.getMessage());
+            events.memberRemoved(removal);
+        }
+        if (topology.isDirect(link.to())) {
+            withCoupling(link, coupling -> coupling.rejectReader(cause));
+        } else {
+            Link opposite = new Link(link.to(), link.from(), link.type());
+            removalNotices.put(opposite, cause);
+            scheduler.schedule(() -> removalNotices.remove(opposite, cause), REMOVAL_NOTICE_TTL.toNanos());
+        }
+    }
+
+    private static PeerUnreachableException noProxy(MemberId member) {
+        return new PeerUnreachableException("no proxy for member " + member);
     }
 
     private final class ProxyCoupler implements StreamCoupler {
@@ -174,17 +205,17 @@ final class Couplings {
             this.forwarder = forwarder;
         }
 
-        @Override
-        public Optional<PostForwarder> forwarder() {
-            return Optional.of(forwarder);
-        }
-
-        private Link source(MemberId peer, StreamType type) {
+        private Link inbound(MemberId peer, StreamType type) {
             return new Link(peer, proxied, type);
         }
 
-        private Link sink(MemberId peer, StreamType type) {
+        private Link outbound(MemberId peer, StreamType type) {
             return new Link(proxied, peer, type);
+        }
+
+        @Override
+        public Optional<PostForwarder> forwarder() {
+            return Optional.of(forwarder);
         }
 
         @Override
@@ -194,7 +225,7 @@ final class Couplings {
 
         @Override
         public void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {
-            // A removal is logged as such.
+            // forwardRemoval logs removals.
             if (!(cause instanceof RemovedMemberException)) {
                 outages.failed(new OutageLog.Dial(proxied, peer, type), cause);
             }
@@ -212,139 +243,120 @@ final class Couplings {
 
         @Override
         public void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
-            if (direction == Direction.INBOUND) {
-                coupling(source(peer, type)).sourceAsked(request);
+            if (isDialed(peer, direction)) {
+                request.refuse(new PeerUnreachableException(
+                        "member " + peer + " requested a stream in the wrong dialect for this relay"));
+            } else if (direction == Direction.OUTBOUND) {
+                getOrCreate(outbound(peer, type)).onSinkRequested(request);
             } else {
-                coupling(sink(peer, type)).sinkAsked(request);
+                Link link = inbound(peer, type);
+                RaftTransportException rejection = Optional.ofNullable(removalNotices.remove(link))
+                        .orElseGet(() -> new PeerUnreachableException("no reader is waiting for " + link));
+                getOrCreate(link).onSourceOffered(request, rejection);
             }
+        }
+
+        /** The relay pulls from members and pushes to other relays. */
+        private boolean isDialed(MemberId peer, Direction direction) {
+            return topology.isDirect(peer) == (direction == Direction.INBOUND);
         }
 
         @Override
         public CompletionStage<Void> whenReadable(MemberId peer, StreamType type) {
-            Coupling coupling = couplings.get(source(peer, type));
-            // Without a coupling a member has been removed, which closes its streams.
+            Coupling coupling = couplings.get(inbound(peer, type));
+            // Without a coupling, one of the members was removed, which also closes the stream.
             return coupling == null ? new CompletableFuture<>() : coupling.whenAttached();
         }
 
         @Override
         public PeerListener forPeer(MemberId peer) {
-            return new Streams(peer);
+            return new PeerEvents(peer);
         }
 
-        /** The streams between the proxy and one peer. */
-        private final class Streams implements PeerListener {
+        private final class PeerEvents implements PeerListener {
             private final MemberId peer;
 
-            Streams(MemberId peer) {
+            PeerEvents(MemberId peer) {
                 this.peer = peer;
             }
 
             @Override
             public void versionAnnounced(ServerVersion version) {
-                ServerVersion before = versions.put(peer, version);
-                if (!version.equals(before == null ? ServerVersion.DEFAULT : before)) {
-                    versionChanged(peer);
+                ServerVersion previous = versions.put(peer, version);
+                if (!version.equals(previous == null ? ServerVersion.DEFAULT : previous)) {
+                    onVersionChanged(peer);
                 }
             }
 
             @Override
             public void streamOpened(StreamType type, Direction direction) {
-                boolean isDialled = topology.isDirect(peer) == (direction == Direction.INBOUND);
-                if (isDialled) {
+                if (isDialed(peer, direction)) {
                     outages.succeeded(new OutageLog.Dial(proxied, peer, type));
                     targets.confirmed(peer);
                 }
-                if (!removals.isEmpty()) {
-                    removals.computeIfPresent(
-                            proxied,
-                            (member, removal) -> removal.reportedBy().equals(Optional.of(peer)) ? null : removal);
-                }
+                removals.computeIfPresent(
+                        proxied, (member, removal) -> removal.reportedBy().equals(Optional.of(peer)) ? null : removal);
                 if (direction == Direction.INBOUND) {
-                    tell(source(peer, type), Coupling::sourceOpened);
+                    withDialer(inbound(peer, type), UplinkDialer::resetBackoff);
+                    withCoupling(inbound(peer, type), Coupling::onSourceOpened);
                 } else {
-                    tell(sink(peer, type), Coupling::sinkOpened);
+                    withCoupling(outbound(peer, type), Coupling::onSinkOpened);
                 }
             }
 
             @Override
             public void streamClosed(StreamType type, Direction direction, Throwable cause) {
                 if (direction == Direction.INBOUND) {
-                    tell(source(peer, type), coupling -> coupling.sourceClosed(cause));
+                    withCoupling(inbound(peer, type), coupling -> coupling.onSourceClosed(cause));
                 } else {
-                    tell(sink(peer, type), coupling -> coupling.sinkClosed(cause));
+                    onSinkClosed(outbound(peer, type), cause);
                 }
             }
 
             @Override
             public void dialFailed(StreamType type, RaftTransportException cause) {
                 if (cause instanceof RemovedMemberException removed) {
-                    passOnRemoval(source(peer, type), removed);
+                    forwardRemoval(inbound(peer, type), removed);
                 }
                 if (topology.isDirect(peer)) {
                     if (cause instanceof ClusterMismatchException) {
                         targets.suspected(peer);
                     }
-                    tell(source(peer, type), coupling -> coupling.sourceRefused(cause));
+                    withCoupling(inbound(peer, type), coupling -> coupling.onSourceDialFailed(cause));
                 } else {
-                    tell(sink(peer, type), Coupling::sinkRefused);
+                    onSinkClosed(outbound(peer, type), cause);
                 }
             }
         }
     }
 
-    /** Where a link's messages arrive. The relay dials it, unless the writer is behind an uplink. */
-    private final class SourceEnd implements Coupling.End {
+    private final class LinkStreams implements Coupling.Streams {
         private final Link link;
 
-        SourceEnd(Link link) {
+        LinkStreams(Link link) {
             this.link = link;
         }
 
         @Override
-        public boolean isDialled() {
-            return topology.isDirect(link.from());
-        }
-
-        @Override
-        public void dial() {
+        public boolean dialSource() {
+            if (!topology.isDirect(link.from())) {
+                return false;
+            }
             streams.apply(link.to())
                     .ifPresentOrElse(
                             control -> control.dial(link.from(), link.type()),
-                            () -> tell(
-                                    link,
-                                    coupling -> coupling.sourceRefused(new PeerUnreachableException(
-                                            "there is no proxy for member " + link.to() + " now"))));
+                            () -> withCoupling(link, coupling -> coupling.onSourceDialFailed(noProxy(link.to()))));
+            return true;
         }
 
         @Override
-        public void close(Throwable cause) {
+        public void closeSource(Throwable cause) {
             streams.apply(link.to())
                     .ifPresent(control -> control.closeStream(link.from(), link.type(), Direction.INBOUND, cause));
         }
-    }
-
-    /** Where a link's messages leave. The reader dials it, unless the reader is behind an uplink. */
-    private final class SinkEnd implements Coupling.End {
-        private final Link link;
-
-        SinkEnd(Link link) {
-            this.link = link;
-        }
 
         @Override
-        public boolean isDialled() {
-            return !topology.isDirect(link.to());
-        }
-
-        @Override
-        public void dial() {
-            streams.apply(link.from())
-                    .ifPresentOrElse(
-                            control -> control.dial(link.to(), link.type()), () -> tell(link, Coupling::sinkRefused));
-        }
-
-        @Override
-        public void close(Throwable cause) {
+        public void closeSink(Throwable cause) {
             streams.apply(link.from())
                     .ifPresent(control -> control.closeStream(link.to(), link.type(), Direction.OUTBOUND, cause));
         }

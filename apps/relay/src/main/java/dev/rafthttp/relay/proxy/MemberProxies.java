@@ -13,6 +13,7 @@ import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.relay.RefusalResponse;
 import dev.rafthttp.internal.relay.StreamControl;
+import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
@@ -33,9 +34,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -68,7 +66,7 @@ public final class MemberProxies implements AutoCloseable {
     private final Map<MemberId, MemberProxy> proxies = new ConcurrentSkipListMap<>();
     private final RelayEvents events;
     private final Couplings couplings;
-    private final ScheduledExecutorService timer;
+    private final SystemScheduler timer = new SystemScheduler("relay-timer");
     private final Map<MemberId, Removal> removed = new ConcurrentSkipListMap<>();
     private final Optional<FaultInjector> faults;
     private final Optional<FileSnapshotStore> uploads;
@@ -101,10 +99,9 @@ public final class MemberProxies implements AutoCloseable {
         this.faults = faults;
         this.uploads = uploads;
         this.received = new ReceiveBudget(settings.limits().receiveBytes());
-        this.timer = Executors.newSingleThreadScheduledExecutor(MemberProxies::timerThread);
-        this.events = new RelayEvents(log, topology, (task, millis) -> schedule(Duration.ofMillis(millis), task));
+        this.events = new RelayEvents(log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
         this.couplings =
-                new Couplings(topology, this::streams, (pause, task) -> schedule(pause, task), events, new Targets());
+                new Couplings(topology, this::streams, timer, events, new Targets());
     }
 
     private final class Targets implements Couplings.TargetListener {
@@ -174,20 +171,6 @@ public final class MemberProxies implements AutoCloseable {
     /** The streams of a member's proxy, if there is one now. */
     private Optional<StreamControl> streams(MemberId id) {
         return Optional.ofNullable(proxies.get(id)).map(MemberProxy::streams);
-    }
-
-    private static Thread timerThread(Runnable task) {
-        Thread thread = new Thread(task, "relay-timer");
-        thread.setDaemon(true);
-        return thread;
-    }
-
-    private void schedule(Duration pause, Runnable task) {
-        try {
-            timer.schedule(task, pause.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException closed) {
-            LOG.trace("nothing is dialled while the relay closes", closed);
-        }
     }
 
     /**
@@ -337,7 +320,7 @@ public final class MemberProxies implements AutoCloseable {
     public Map<String, Executor> threads() {
         Map<String, Executor> all = new LinkedHashMap<>();
         all.put("thread pool", threads.pool());
-        all.put("timer", task -> schedule(Duration.ZERO, task));
+        all.put("timer", task -> timer.schedule(task, 0));
         proxies.forEach((id, proxy) ->
                 proxy.threads().forEach((name, thread) -> all.put(name + " of the proxy of member " + id, thread)));
         return all;
@@ -346,7 +329,7 @@ public final class MemberProxies implements AutoCloseable {
     /** Closes all member proxies at the same time, so that all take no longer than one. */
     @Override
     public synchronized void close() {
-        timer.shutdownNow();
+        timer.close();
         List<Thread> closing = new ArrayList<>();
         proxies.forEach((id, proxy) -> {
             Thread thread = new Thread(proxy::close, "relay-" + id + "-close");

@@ -193,7 +193,7 @@ public final class MemberProxy implements AutoCloseable {
         transport.start();
         frontend.start();
         started = true;
-        met.forEach(other -> couplings.met(member.id(), other));
+        met.forEach(other -> couplings.addPeer(member.id(), other));
     }
 
     /**
@@ -218,7 +218,7 @@ public final class MemberProxy implements AutoCloseable {
                 transport.addPeer(other.id(), urls, topology.dialect(other.id()));
                 // A dial before the transport has started would fail.
                 if (started) {
-                    couplings.met(member.id(), other.id());
+                    couplings.addPeer(member.id(), other.id());
                 }
             } else {
                 transport.updatePeer(other.id(), urls);

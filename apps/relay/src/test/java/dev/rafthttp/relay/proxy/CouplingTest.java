@@ -6,103 +6,79 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Two halves of one stream, in each of the three places of a relay. Events are fed by hand, in any order they may come in. */
+/** Feeds a coupling the events of its two streams, in every order in which they can arrive. */
 class CouplingTest {
     private static final Link LINK = new Link(new MemberId(0xa), new MemberId(0xb), StreamType.MSGAPP);
     private static final PeerUnreachableException LOST = new PeerUnreachableException("connection reset");
     private static final PeerUnreachableException REFUSED = new PeerUnreachableException("connection refused");
+    private static final PeerUnreachableException NOT_NEEDED = new PeerUnreachableException("not needed");
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+    private final VirtualScheduler scheduler = new VirtualScheduler();
     private final List<String> log = new ArrayList<>();
-    private final Queue<Runnable> timers = new ArrayDeque<>();
-    private final List<Duration> pauses = new ArrayList<>();
-    private final List<String> told = new ArrayList<>();
-
-    /** Thrown by the next dial or accept. */
-    private @Nullable Error failure;
+    private final List<String> events = new ArrayList<>();
+    private Runnable duringDial = () -> {};
 
     private final Coupling.Listener listener = new Coupling.Listener() {
         @Override
         public void attached(Link link) {
-            told.add("attached " + link);
+            events.add("attached " + link);
         }
 
         @Override
         public void detached(Link link, Throwable cause) {
-            told.add("detached " + link + ": " + cause.getMessage());
+            events.add("detached " + link + ": " + cause.getMessage());
         }
     };
 
-    private Coupling coupling(boolean sourceDialled, boolean sinkDialled) {
-        return new Coupling(
-                LINK,
-                end("source", sourceDialled),
-                end("sink", sinkDialled),
-                (pause, task) -> {
-                    pauses.add(pause);
-                    timers.add(task);
-                },
-                listener);
-    }
-
-    /** In front of both members. */
-    private Coupling alone() {
-        return coupling(true, false);
-    }
-
-    private Coupling besideTheReader() {
-        return coupling(false, false);
-    }
-
-    private Coupling besideTheWriter() {
-        return coupling(true, true);
-    }
-
-    private void done(String action) {
-        log.add(action);
-        Error thrown = failure;
-        failure = null;
-        if (thrown != null) {
-            throw thrown;
-        }
-    }
-
-    private Coupling.End end(String name, boolean dialled) {
-        return new Coupling.End() {
+    private Coupling coupling(boolean dialsSource) {
+        Coupling.Streams streams = new Coupling.Streams() {
             @Override
-            public boolean isDialled() {
-                return dialled;
+            public boolean dialSource() {
+                if (dialsSource) {
+                    duringDial.run();
+                    log.add("dial source");
+                }
+                return dialsSource;
             }
 
             @Override
-            public void dial() {
-                done("dial " + name);
+            public void closeSource(Throwable cause) {
+                log.add("close source");
             }
 
             @Override
-            public void close(Throwable cause) {
-                log.add("close " + name);
+            public void closeSink(Throwable cause) {
+                log.add("close sink");
             }
         };
+        return new Coupling(LINK, streams, scheduler, listener);
+    }
+
+    private Coupling withDialedSource() {
+        return coupling(true);
+    }
+
+    private Coupling withOfferedSource() {
+        return coupling(false);
     }
 
     private StreamRequest request(String name) {
         return new StreamRequest() {
             @Override
             public void accept() {
-                done("accept " + name);
+                log.add("accept " + name);
             }
 
             @Override
@@ -118,495 +94,412 @@ class CouplingTest {
     }
 
     @Test
-    void shouldRespondToTheReaderAsTheWriterRespondsWhenAlone() {
-        Coupling coupling = alone();
-        coupling.start();
+    void shouldAcceptReaderWhenSourceOpens() {
+        Coupling coupling = withDialedSource();
 
-        coupling.sinkAsked(request("b"));
+        coupling.onSinkRequested(request("b"));
         assertDone("dial source");
-        coupling.sourceOpened();
+        coupling.onSourceOpened();
 
         assertDone("accept b");
     }
 
     @Test
-    void shouldLetTheSourceBeReadOnlyWhenTheSinkIsAttached() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
-        coupling.sourceOpened();
+    void shouldNotReadSourceUntilSinkIsOpen() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceOpened();
 
         CompletionStage<Void> readable = coupling.whenAttached();
         assertThat(readable).isNotDone();
 
-        coupling.sinkOpened();
+        coupling.onSinkOpened();
         assertThat(readable).isCompleted();
-        timers.remove().run();
+        scheduler.advance(TIMEOUT);
         assertDone("dial source", "accept b");
         assertThat(coupling.whenAttached()).isCompleted();
     }
 
     @Test
-    void shouldCloseAnUnreadSourceWhenTheSinkNeverAttaches() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
-        coupling.sourceOpened();
+    void shouldCloseSourceWhenSinkNeverOpens() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceOpened();
         CompletionStage<Void> readable = coupling.whenAttached();
         log.clear();
 
-        timers.remove().run();
+        scheduler.advance(TIMEOUT);
 
         assertDone("close sink", "close source");
         assertThat(readable).isNotDone();
     }
 
     @Test
-    void shouldPassTheRefusalOnWhenTheWriterRefuses() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
+    void shouldForwardWritersRejectionToReader() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("b"));
         log.clear();
 
-        coupling.sourceRefused(new RemovedMemberException(Relays.A, "says that this member has been removed"));
+        coupling.onSourceDialFailed(new RemovedMemberException(Relays.A, "says that this member has been removed"));
 
         assertThat(log).contains("refuse b: says that this member has been removed");
     }
 
     @Test
-    void shouldDialTheSinkAgainOnlyIfTheRelayDialsItAndNoMessagesPass() {
-        Coupling writers = besideTheWriter();
-        writers.start();
-        writers.sinkOpened();
-        log.clear();
+    void shouldCloseIdleSinkOnlyWithoutSource() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkOpened();
+        coupling.closeIdleSink(LOST);
+        assertDone("dial source", "close sink");
 
-        writers.dialSinkAgain(LOST);
-        assertDone("close sink");
-        writers.sinkClosed(LOST);
-        timers.remove().run();
-        assertDone("dial sink");
+        coupling.onSinkClosed(LOST);
+        coupling.onSinkOpened();
+        coupling.onSourceOpened();
+        coupling.closeIdleSink(LOST);
 
-        writers.sinkOpened();
-        writers.sourceOpened();
-        assertDone();
-        log.clear();
-        writers.dialSinkAgain(LOST);
-        assertDone();
-
-        Coupling readers = besideTheReader();
-        readers.sinkAsked(request("b"));
-        readers.dialSinkAgain(LOST);
         assertDone();
     }
 
     @Test
-    void shouldDialAgainWhenTheReaderAsksAgainAfterARefusal() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
-        coupling.sourceRefused(REFUSED);
+    void shouldRedialWhenReaderRetriesAfterRejection() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceDialFailed(REFUSED);
         log.clear();
 
-        coupling.sinkAsked(request("again"));
-        coupling.sourceOpened();
+        coupling.onSinkRequested(request("again"));
+        coupling.onSourceOpened();
 
         assertDone("dial source", "accept again");
     }
 
     @Test
-    void shouldHandleTheNextEventsWhenOneRunsOutOfMemory() {
-        Coupling coupling = alone();
-        failure = new OutOfMemoryError("of this test");
-        coupling.sinkAsked(request("b"));
-        coupling.sourceRefused(new PeerUnreachableException("not dialled"));
+    void shouldReportAttachedOnlyWhenBothStreamsAreOpen() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceOpened();
+        assertThat(events).isEmpty();
 
-        coupling.sinkAsked(request("again"));
-        coupling.sourceOpened();
+        coupling.onSinkOpened();
 
-        assertDone("dial source", "refuse b: not dialled", "close sink", "dial source", "accept again");
+        assertThat(events).containsExactly("attached a → b (msgapp)");
     }
 
     @Test
-    void shouldTellThatTheLaneIsAttachedOnlyWhenBothHalvesAreOpen() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
-        coupling.sourceOpened();
-        assertThat(told).isEmpty();
-
-        coupling.sinkOpened();
-
-        assertThat(told).containsExactly("attached a → b (msgapp)");
-    }
-
-    @Test
-    void shouldTellTheFirstCauseWhenTheLaneIsDetached() {
+    void shouldReportFirstCauseOfDetach() {
         Coupling coupling = open();
-        told.clear();
+        events.clear();
 
-        coupling.sourceClosed(LOST);
-        coupling.sinkClosed(REFUSED);
+        coupling.onSourceClosed(LOST);
+        coupling.onSinkClosed(REFUSED);
 
-        assertThat(told).containsExactly("detached a → b (msgapp): connection reset");
+        assertThat(events).containsExactly("detached a → b (msgapp): connection reset");
     }
 
     @Test
-    void shouldTellWhyWhenTheReaderAsksAgainOrAMemberIsRemoved() {
+    void shouldReportDetachOnNewRequestAndOnRemoval() {
         Coupling coupling = open();
-        told.clear();
-        coupling.sinkAsked(request("newer"));
-        coupling.sourceClosed(LOST);
-        coupling.sourceOpened();
-        coupling.sinkOpened();
+        events.clear();
+        coupling.onSinkRequested(request("newer"));
+        coupling.onSourceClosed(LOST);
+        coupling.onSourceOpened();
+        coupling.onSinkOpened();
 
-        coupling.close();
+        coupling.remove();
 
-        assertThat(told)
+        assertThat(events)
                 .containsExactly(
-                        "detached a → b (msgapp): the reader of a → b (msgapp) has asked for a newer stream",
+                        "detached a → b (msgapp): the reader of a → b (msgapp) requested a new stream",
                         "attached a → b (msgapp)",
                         "detached a → b (msgapp): a member of a → b (msgapp) has been removed");
     }
 
     @Test
-    void shouldCloseTheSinkWhenTheSourceIsLost() {
+    void shouldCloseSinkWhenSourceIsLost() {
         Coupling coupling = open();
 
-        coupling.sourceClosed(LOST);
+        coupling.onSourceClosed(LOST);
 
         assertDone("close sink");
     }
 
     @Test
-    void shouldCloseTheSourceWhenTheSinkIsLost() {
+    void shouldCloseSourceWhenSinkIsLost() {
         Coupling coupling = open();
 
-        coupling.sinkClosed(LOST);
+        coupling.onSinkClosed(LOST);
 
         assertDone("close source");
     }
 
     private Coupling open() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
-        coupling.sourceOpened();
-        coupling.sinkOpened();
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceOpened();
+        coupling.onSinkOpened();
         log.clear();
         return coupling;
     }
 
     @Test
-    void shouldEndBothAndDialAnewWhenTheReaderAsksForANewerStream() {
+    void shouldCloseBothAndRedialWhenReaderRequestsNewStream() {
         Coupling coupling = open();
 
-        coupling.sinkAsked(request("newer"));
+        coupling.onSinkRequested(request("newer"));
         assertDone("close sink", "close source");
-        coupling.sourceClosed(LOST);
+        coupling.onSourceClosed(LOST);
         assertDone("dial source");
-        coupling.sourceOpened();
+        coupling.onSourceOpened();
 
         assertDone("accept newer");
     }
 
     @Test
-    void shouldKeepTheNewStreamWhenTheEndOfTheOldOneIsToldLate() {
+    void shouldIgnoreLateCloseOfPreviousSink() {
         Coupling coupling = open();
-        coupling.sinkAsked(request("newer"));
-        coupling.sourceClosed(LOST);
-        coupling.sourceOpened();
+        coupling.onSinkRequested(request("newer"));
+        coupling.onSourceClosed(LOST);
+        coupling.onSourceOpened();
         log.clear();
 
-        coupling.sinkClosed(LOST);
-        coupling.sinkOpened();
+        coupling.onSinkClosed(LOST);
+        coupling.onSinkOpened();
         assertDone();
-        coupling.sinkClosed(LOST);
+        coupling.onSinkClosed(LOST);
 
         assertDone("close source");
     }
 
     @Test
-    void shouldRefuseTheOlderRequestWhenTheReaderAsksTwice() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("first"));
+    void shouldRejectOlderOfTwoRequests() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("first"));
 
-        coupling.sinkAsked(request("second"));
-        coupling.sourceOpened();
+        coupling.onSinkRequested(request("second"));
+        coupling.onSourceOpened();
 
         assertDone("dial source", "refuse first: replaced by a newer request for the same stream", "accept second");
     }
 
     @Test
-    void shouldCloseASourceWhenItOpensAfterItWasGivenUp() {
+    void shouldCloseSourceThatOpensWithoutDemand() {
         Coupling coupling = open();
-        coupling.sinkClosed(LOST);
-        coupling.sourceClosed(LOST);
+        coupling.onSinkClosed(LOST);
+        coupling.onSourceClosed(LOST);
         log.clear();
 
-        coupling.sourceOpened();
+        coupling.onSourceOpened();
 
         assertDone("close source");
     }
 
     @Test
-    void shouldRefuseTheOtherRelayWhenNobodyAsks() {
-        Coupling coupling = besideTheReader();
+    void shouldRejectOfferWithoutDemand() {
+        Coupling coupling = withOfferedSource();
 
-        coupling.sourceAsked(request("push"));
+        coupling.onSourceOffered(request("push"), NOT_NEEDED);
 
-        assertDone("refuse push: nobody asks for a → b (msgapp)");
+        assertDone("refuse push: not needed");
     }
 
     @Test
-    void shouldRespondToTheReaderAtTheFirstByteWhenTheOtherRelayPushes() {
-        Coupling coupling = besideTheReader();
-        coupling.sinkAsked(request("b"));
+    void shouldAcceptReaderAtFirstByteOfOfferedSource() {
+        Coupling coupling = withOfferedSource();
+        coupling.onSinkRequested(request("b"));
         assertDone();
 
-        coupling.sourceAsked(request("push"));
+        coupling.onSourceOffered(request("push"), NOT_NEEDED);
         assertDone("accept push");
-        coupling.sourceOpened();
+        coupling.onSourceOpened();
 
         assertDone("accept b");
     }
 
     @Test
-    void shouldLetTheReaderWaitWhenAPushEndsBeforeItsFirstByte() {
-        Coupling coupling = besideTheReader();
-        coupling.sinkAsked(request("b"));
-        coupling.sourceAsked(request("push"));
-        coupling.sourceClosed(LOST);
+    void shouldKeepReaderWaitingWhenOfferEndsBeforeFirstByte() {
+        Coupling coupling = withOfferedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceOffered(request("push"), NOT_NEEDED);
+        coupling.onSourceClosed(LOST);
         log.clear();
 
-        coupling.sourceAsked(request("push again"));
-        coupling.sourceOpened();
+        coupling.onSourceOffered(request("push again"), NOT_NEEDED);
+        coupling.onSourceOpened();
 
         assertDone("accept push again", "accept b");
     }
 
     @Test
-    void shouldEndBothWhenTheOtherRelayPushesANewerStream() {
-        Coupling coupling = besideTheReader();
-        coupling.sinkAsked(request("b"));
-        coupling.sourceAsked(request("push"));
-        coupling.sourceOpened();
-        coupling.sinkOpened();
+    void shouldCloseBothWhenNewSourceIsOffered() {
+        Coupling coupling = withOfferedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceOffered(request("push"), NOT_NEEDED);
+        coupling.onSourceOpened();
+        coupling.onSinkOpened();
         log.clear();
 
-        coupling.sourceAsked(request("newer"));
+        coupling.onSourceOffered(request("newer"), NOT_NEEDED);
 
-        assertDone("refuse newer: nobody asks for a → b (msgapp)", "close sink", "close source");
+        assertDone("refuse newer: not needed", "close sink", "close source");
     }
 
     @Test
-    void shouldRefuseAPushWhenTheWriterIsReachedDirectly() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
+    void shouldAcceptOfferWhenSinkOpensAfterSourceWasLost() {
+        Coupling coupling = withOfferedSource();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSourceOffered(request("push"), NOT_NEEDED);
+        coupling.onSourceOpened();
+        coupling.onSourceClosed(LOST);
+        coupling.onSinkOpened();
         log.clear();
 
-        coupling.sourceAsked(request("push"));
+        coupling.onSourceOffered(request("next"), NOT_NEEDED);
+        coupling.onSourceOpened();
 
-        assertDone("refuse push: nobody asks for a → b (msgapp)");
+        assertDone("accept next");
+        assertThat(coupling.isAttached()).isTrue();
     }
 
     @Test
-    void shouldAskTheWriterWhenItsPushIsAccepted() {
-        Coupling coupling = besideTheWriter();
-        coupling.start();
-        assertDone("dial sink");
+    void shouldCloseUplinkWhenWriterIsDown() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkOpened();
 
-        coupling.sinkOpened();
+        coupling.onSourceDialFailed(REFUSED);
 
-        assertDone("dial source");
+        assertDone("dial source", "close sink");
     }
 
     @Test
-    void shouldDialAPushAgainSoonWhenItIsRefused() {
-        Coupling coupling = besideTheWriter();
-        coupling.start();
-        coupling.sinkRefused();
+    void shouldDialNextSourceOnlyAfterPreviousHasClosed() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkOpened();
+        coupling.onSourceOpened();
         log.clear();
 
-        timers.remove().run();
-
-        assertDone("dial sink");
-        assertThat(pauses).containsExactly(Duration.ofMillis(100));
-    }
-
-    @Test
-    void shouldDialAPushAgainLaterWhenTheWriterIsAway() {
-        Coupling coupling = besideTheWriter();
-        coupling.start();
-        coupling.sinkOpened();
-        coupling.sourceRefused(REFUSED);
-        assertDone("dial sink", "dial source", "close sink");
-
-        coupling.sinkClosed(REFUSED);
-
-        assertThat(pauses).containsExactly(Duration.ofSeconds(1));
-    }
-
-    @Test
-    void shouldAskTheWriterAnewWhenTheNextPushOpensBeforeTheSourceHasClosed() {
-        Coupling coupling = besideTheWriter();
-        coupling.start();
-        coupling.sinkOpened();
-        coupling.sourceOpened();
-        log.clear();
-
-        coupling.sinkClosed(LOST);
-        coupling.sinkOpened();
+        coupling.onSinkClosed(LOST);
+        coupling.onSinkOpened();
         assertDone("close source");
-        coupling.sourceClosed(LOST);
+        coupling.onSourceClosed(LOST);
 
         assertDone("dial source");
     }
 
     @Test
-    void shouldDoNothingMoreWhenAMemberIsGone() {
-        Coupling coupling = besideTheWriter();
-        coupling.start();
-        coupling.sinkRefused();
+    void shouldRejectReadersAfterRemoval() {
+        Coupling coupling = withDialedSource();
+        coupling.onSinkRequested(request("b"));
         log.clear();
 
-        coupling.close();
-        timers.remove().run();
-
-        assertDone();
-    }
-
-    @Test
-    void shouldRefuseWhoAsksWhenAMemberIsGone() {
-        Coupling coupling = alone();
-        coupling.sinkAsked(request("b"));
-        log.clear();
-
-        coupling.close();
-        coupling.sinkAsked(request("again"));
+        coupling.remove();
+        coupling.onSinkRequested(request("again"));
 
         assertThat(log).hasSize(2).allSatisfy(action -> assertThat(action).startsWith("refuse"));
     }
 
     @Test
-    void shouldDealWithAnEventAfterTheOneThatCausedIt() {
-        List<String> order = new ArrayList<>();
-        Coupling[] coupling = new Coupling[1];
-        Coupling.End source = new Coupling.End() {
-            @Override
-            public boolean isDialled() {
-                return true;
-            }
+    void shouldHandleNestedEventAfterCurrentOne() {
+        Coupling coupling = withDialedSource();
+        duringDial = coupling::onSourceOpened;
 
-            @Override
-            public void dial() {
-                order.add("dial");
-                coupling[0].sourceOpened();
-                order.add("dialled");
-            }
+        coupling.onSinkRequested(request("b"));
 
-            @Override
-            public void close(Throwable cause) {}
-        };
-        coupling[0] = new Coupling(LINK, source, end("sink", false), (pause, task) -> {}, listener);
-
-        coupling[0].sinkAsked(new StreamRequest() {
-            @Override
-            public void accept() {
-                order.add("accept");
-            }
-
-            @Override
-            public void refuse(RaftTransportException cause) {
-                order.add("refuse");
-            }
-        });
-
-        assertThat(order).containsExactly("dial", "dialled", "accept");
+        assertDone("dial source", "accept b");
     }
 
     private Coupling attached(Coupling coupling) {
-        coupling.sinkAsked(request("b"));
-        coupling.sourceAsked(request("a"));
-        coupling.sinkOpened();
-        coupling.sourceOpened();
-        assertThat(told).containsExactly("attached " + LINK);
-        told.clear();
+        coupling.onSinkRequested(request("b"));
+        coupling.onSinkOpened();
+        coupling.onSourceOpened();
+        assertThat(events).containsExactly("attached " + LINK);
+        events.clear();
         log.clear();
         return coupling;
     }
 
     @Test
-    void shouldCloseNothingWhenBothHalvesAreOpenedAgainAtOnce() {
-        Coupling coupling = attached(besideTheReader());
+    void shouldStayAttachedWhenBothStreamsReopenAtOnce() {
+        Coupling coupling = withOfferedSource();
+        coupling.onSinkRequested(request("first"));
+        coupling.onSourceOffered(request("first"), NOT_NEEDED);
+        attached(coupling);
 
-        coupling.sourceClosed(new Reopening());
-        coupling.sinkClosed(new Reopening());
-        coupling.sourceAsked(request("a"));
-        coupling.sinkAsked(request("b"));
-        coupling.sinkOpened();
-        coupling.sourceOpened();
-        timers.forEach(Runnable::run);
+        coupling.onSourceClosed(new Reopening());
+        coupling.onSinkClosed(new Reopening());
+        coupling.onSourceOffered(request("a"), NOT_NEEDED);
+        coupling.onSinkRequested(request("b"));
+        coupling.onSinkOpened();
+        coupling.onSourceOpened();
+        scheduler.advance(TIMEOUT);
 
         assertDone("accept a", "accept b");
-        assertThat(told).isEmpty();
+        assertThat(events).isEmpty();
     }
 
     @Test
-    void shouldCloseTheSourceWhenTheSinkIsRefusedThatWasToBeOpenedAgain() {
-        Coupling coupling = attached(besideTheWriter());
-        coupling.sinkClosed(new Reopening());
-        assertDone("dial sink");
+    void shouldCloseSourceWhenSinkFailsToReopen() {
+        Coupling coupling = attached(withDialedSource());
+        coupling.onSinkClosed(new Reopening());
+        assertDone();
 
-        coupling.sinkRefused();
-        timers.forEach(Runnable::run);
+        coupling.onSinkClosed(REFUSED);
+        scheduler.advance(TIMEOUT);
 
-        assertDone("close source", "dial sink");
+        assertDone("close source");
     }
 
     @Test
-    void shouldCloseBothHalvesWhenTheReaderDoesNotAskAgain() {
-        Coupling coupling = attached(alone());
-        coupling.sinkClosed(new Reopening());
+    void shouldCloseBothWhenSinkDoesNotReopenInTime() {
+        Coupling coupling = attached(withDialedSource());
+        coupling.onSinkClosed(new Reopening());
 
-        timers.remove().run();
+        scheduler.advance(TIMEOUT);
 
         assertDone("close sink", "close source");
-        assertThat(told).singleElement().asString().endsWith("was not opened again");
+        assertThat(events).singleElement().asString().contains("timed out");
     }
 
     @Test
-    void shouldBeginAnewWhenTheSourceIsNotOpenedAgain() {
-        Coupling coupling = attached(alone());
-        coupling.sourceClosed(new Reopening());
+    void shouldStartOverWhenSourceDoesNotReopenInTime() {
+        Coupling coupling = attached(withDialedSource());
+        coupling.onSourceClosed(new Reopening());
 
-        timers.remove().run();
-        coupling.sinkAsked(request("b"));
+        scheduler.advance(TIMEOUT);
+        coupling.onSinkRequested(request("b"));
 
         assertDone("close sink", "close source", "dial source");
     }
 
     @Test
-    void shouldDialWhenTheReaderAsksForANewerStreamWhileTheSourceIsOpenedAgain() {
-        Coupling coupling = attached(alone());
-        coupling.sourceClosed(new Reopening());
+    void shouldRedialWhenReaderRequestsNewStreamWhileSourceReopens() {
+        Coupling coupling = attached(withDialedSource());
+        coupling.onSourceClosed(new Reopening());
 
-        coupling.sinkAsked(request("b"));
+        coupling.onSinkRequested(request("b"));
 
         assertDone("close sink", "close source", "dial source");
     }
 
     @Test
-    void shouldGiveEachReopeningItsOwnTime() {
-        Coupling coupling = attached(alone());
-        coupling.sourceClosed(new Reopening());
-        coupling.sourceOpened();
-        coupling.sourceClosed(new Reopening());
+    void shouldTimeEachReopeningSeparately() {
+        Coupling coupling = attached(withDialedSource());
+        coupling.onSourceClosed(new Reopening());
+        scheduler.advance(TIMEOUT.minusSeconds(1));
+        coupling.onSourceOpened();
+        coupling.onSourceClosed(new Reopening());
 
-        timers.remove().run();
-
+        scheduler.advance(TIMEOUT.minusSeconds(1));
         assertDone();
+        scheduler.advance(Duration.ofSeconds(1));
+        assertDone("close sink", "close source");
     }
 
     @Test
-    void shouldCloseTheNextSourceWhenItOpensBeforeTheLossOfTheLastIsTold() {
-        Coupling coupling = attached(alone());
+    void shouldCloseNextSourceThatOpensBeforeLossOfPreviousIsReported() {
+        Coupling coupling = attached(withDialedSource());
 
-        coupling.sourceOpened();
-        coupling.sourceClosed(LOST);
+        coupling.onSourceOpened();
+        coupling.onSourceClosed(LOST);
 
         assertDone("close sink", "close source");
     }

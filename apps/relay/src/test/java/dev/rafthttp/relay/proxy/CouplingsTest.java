@@ -6,6 +6,11 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.RemovedMemberException;
+import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.spi.PeerListener;
+import java.time.Duration;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
@@ -17,17 +22,15 @@ import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
 import java.net.URI;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Which couplings there are, beside member a: the relay dials the uplink to b, and waits for b's. */
+/** The couplings of a relay beside member a, with member b behind an uplink. */
 class CouplingsTest {
     private static final PostForwarder NO_POSTS = new PostForwarder() {
         @Override
@@ -51,16 +54,27 @@ class CouplingsTest {
     private final List<String> dials = new ArrayList<>();
     private final List<String> closed = new ArrayList<>();
     private final List<String> refusals = new ArrayList<>();
-    private final Queue<Runnable> timers = new ArrayDeque<>();
+    private final VirtualScheduler scheduler = new VirtualScheduler();
     private final Couplings couplings = new Couplings(
             BESIDE_A,
             id -> Optional.of(new Streams(id)),
-            (pause, task) -> timers.add(task),
+            scheduler,
             new RelayEvents(new EventLog(), BESIDE_A, (task, millis) -> {}),
             new Couplings.TargetListener() {});
     private final StreamCoupler ofA = couplings.of(Relays.A, NO_POSTS);
+    private final StreamRequest rejected = new StreamRequest() {
+        @Override
+        public void accept() {
+            throw new AssertionError("unexpected accept");
+        }
 
-    /** The streams of a member proxy that has no peer any more. */
+        @Override
+        public void refuse(RaftTransportException cause) {
+            refusals.add(cause.getMessage());
+        }
+    };
+
+    /** Streams whose dials all fail at once. */
     private final class Streams implements StreamControl {
         private final MemberId proxied;
 
@@ -92,53 +106,46 @@ class CouplingsTest {
         }
     }
 
-    /** Lets time pass until nothing is to happen any more, or something happens for ever. */
-    private void passTime() {
-        for (int i = 0; i < 100 && !timers.isEmpty(); i++) {
-            timers.remove().run();
-        }
-    }
-
     private enum LateEvent {
         REFUSED {
             @Override
-            void tell(StreamCoupler coupler) {
+            void fire(StreamCoupler coupler) {
                 coupler.forPeer(Relays.B).dialFailed(StreamType.MESSAGE, REMOVED);
             }
         },
         CLOSED {
             @Override
-            void tell(StreamCoupler coupler) {
+            void fire(StreamCoupler coupler) {
                 coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
             }
         },
         OPENED {
             @Override
-            void tell(StreamCoupler coupler) {
+            void fire(StreamCoupler coupler) {
                 coupler.forPeer(Relays.B).streamOpened(StreamType.MESSAGE, Direction.OUTBOUND);
                 coupler.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, REMOVED);
             }
         };
 
-        abstract void tell(StreamCoupler coupler);
+        abstract void fire(StreamCoupler coupler);
     }
 
     @ParameterizedTest
     @EnumSource
-    void shouldDialNothingMoreWhenTheMemberIsForgottenWhileItIsDialled(LateEvent event) {
-        couplings.met(Relays.A, Relays.B);
+    void shouldStopDialingWhenMemberIsRemovedDuringDial(LateEvent event) {
+        couplings.addPeer(Relays.A, Relays.B);
         couplings.forget(Relays.B);
         dials.clear();
 
-        event.tell(ofA);
-        passTime();
+        event.fire(ofA);
+        scheduler.advance(Duration.ofMinutes(1));
 
         assertThat(dials).isEmpty();
-        assertThat(timers).isEmpty();
+        assertThat(scheduler.pending()).isZero();
     }
 
     @Test
-    void shouldNotLetAnUplinkBeReadBeforeTheLocalMembersStreamIsAttached() {
+    void shouldNotReadUplinkUntilLocalStreamIsOpen() {
         StreamCoupler ofB = couplings.of(Relays.B, NO_POSTS);
         StreamCoupler.StreamRequest request = new StreamCoupler.StreamRequest() {
             @Override
@@ -161,18 +168,60 @@ class CouplingsTest {
     }
 
     @Test
-    void shouldDialAgainAndAgainWhenTheMemberIsOnlyAway() {
-        couplings.met(Relays.A, Relays.B);
+    void shouldBackOffUplinkDialsUntilSourceOpens() {
+        couplings.addPeer(Relays.A, Relays.B);
+        scheduler.advance(Duration.ofSeconds(10));
         dials.clear();
 
-        passTime();
+        scheduler.advance(Duration.ofSeconds(10));
 
-        assertThat(dials).hasSize(100).contains("a to b MSGAPP", "a to b MESSAGE");
+        // Between 0.5 and 1 s apart.
+        assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeBetween(9, 21);
+        assertThat(dials).filteredOn("a to b MESSAGE"::equals).hasSizeBetween(9, 21);
+
+        couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).streamOpened(StreamType.MSGAPP, Direction.INBOUND);
+        dials.clear();
+        scheduler.advance(Duration.ofMillis(1_700));
+
+        // The pending delay of at most 1 s, and then at most 100, 200 and 400 ms.
+        assertThat(dials).filteredOn("a to b MSGAPP"::equals).hasSizeGreaterThanOrEqualTo(4);
     }
 
     @Test
-    void shouldTellTheOtherRelayWhenTheMemberAnnouncesAnotherVersion() {
-        couplings.met(Relays.A, Relays.B);
+    void shouldRedialUplinkAtOnceWhenItReopens() {
+        couplings.addPeer(Relays.A, Relays.B);
+        dials.clear();
+
+        ofA.forPeer(Relays.B).streamClosed(StreamType.MESSAGE, Direction.OUTBOUND, new Reopening());
+
+        assertThat(dials).containsExactly("a to b MESSAGE");
+    }
+
+    @Test
+    void shouldRejectRequestsForStreamsThatTheRelayDials() {
+        couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.INBOUND, rejected);
+        ofA.requested(Relays.B, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
+
+        assertThat(refusals).hasSize(2).allMatch(refusal -> refusal.contains("wrong dialect"));
+    }
+
+    @Test
+    void shouldForwardRemovalWhenOtherRelayOffersStreamInTime() {
+        PeerListener localMember = couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A);
+        RemovedMemberException removal = new RemovedMemberException(Relays.A, "b was removed");
+
+        localMember.dialFailed(StreamType.MESSAGE, removal);
+        ofA.requested(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
+        localMember.dialFailed(StreamType.MESSAGE, removal);
+        scheduler.advance(Duration.ofSeconds(5));
+        ofA.requested(Relays.B, StreamType.MESSAGE, Direction.INBOUND, rejected);
+
+        assertThat(refusals).containsExactly("b was removed", "no reader is waiting for b → a (message)");
+    }
+
+    @Test
+    void shouldRedialUplinksWhenLocalVersionChanges() {
+        couplings.addPeer(Relays.A, Relays.B);
         assertThat(ofA.announcedVersion()).contains(ServerVersion.DEFAULT);
 
         couplings.of(Relays.B, NO_POSTS).forPeer(Relays.A).versionAnnounced(OLD);
@@ -187,22 +236,12 @@ class CouplingsTest {
     }
 
     @Test
-    void shouldRespondToARequestThatComesBeforeTheMeeting() {
-        couplings
-                .of(Relays.B, NO_POSTS)
-                .requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, new StreamRequest() {
-                    @Override
-                    public void accept() {
-                        throw new AssertionError("nothing offers the messages");
-                    }
+    void shouldRespondToRequestThatPrecedesAddPeer() {
+        couplings.of(Relays.B, NO_POSTS).requested(Relays.A, StreamType.MESSAGE, Direction.OUTBOUND, rejected);
 
-                    @Override
-                    public void refuse(RaftTransportException cause) {
-                        refusals.add(cause.getMessage());
-                    }
-                });
         couplings.forget(Relays.A);
 
         assertThat(refusals).singleElement().asString().contains("has been removed");
     }
+
 }
