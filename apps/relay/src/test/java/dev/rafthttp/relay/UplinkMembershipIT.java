@@ -68,7 +68,7 @@ class UplinkMembershipIT {
         URI uplinkOfB = Relays.freeUrl();
         FollowingRelay ofA = start("member-a", a.url(), uplinkOfA, Map.of("member-b", uplinkOfB));
         assertThat(ofA.awaitMember(B).nextHop()).isEqualTo(uplinkOfB);
-        ofA.awaitUnrouted(C, "--uplinks has no uplink for it; set one with PUT /v1/members/c");
+        ofA.awaitUnrouted(C, "no uplink in --uplinks; set one with PUT /v1/members/c");
 
         FollowingRelay ofC = start("new", Relays.freeUrl(), uplinkOfC, Map.of("member-a", uplinkOfA, "b", uplinkOfB));
         assertThat(ofC.awaitMember(C).name()).isEqualTo("new");

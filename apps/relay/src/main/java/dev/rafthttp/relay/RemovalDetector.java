@@ -1,0 +1,61 @@
+package dev.rafthttp.relay;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.relay.discovery.MemberList;
+import dev.rafthttp.relay.discovery.MemberListClient;
+import dev.rafthttp.relay.proxy.RelayMember;
+import dev.rafthttp.relay.proxy.Topology;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Removes members from the {@link Membership} once the cluster confirms their removal. Absence from a member list is not
+ * enough, because the list may be stale. The member that served the list must also respond with 410. Not thread-safe.
+ */
+final class RemovalDetector {
+    /** etcd logs every such request, so they back off exponentially up to this interval. */
+    private static final int MAX_BACKOFF_ROUNDS = 64;
+
+    private final Topology topology;
+    private final Membership membership;
+    private final MemberListClient client;
+
+    /** The number of consecutive rounds in which a witness has not listed a member. */
+    private Map<Absence, Integer> absences = Map.of();
+
+    private record Absence(RelayMember witness, MemberId member) {}
+
+    RemovalDetector(Topology topology, Membership membership, MemberListClient client) {
+        this.topology = topology;
+        this.membership = membership;
+        this.client = client;
+    }
+
+    /**
+     * Processes the member lists of one round, blocking while it asks for confirmations. A member is not a witness to
+     * its own removal: a leader applies it first, while the others still need its messages to commit it.
+     */
+    void removeConfirmed(Map<RelayMember, MemberList> lists) {
+        Set<MemberId> known = new LinkedHashSet<>(membership.former());
+        membership.all().forEach(member -> known.add(member.id()));
+        known.removeIf(id -> topology.isLocal(id) || membership.isRefused(id));
+        Map<Absence, Integer> counted = new LinkedHashMap<>();
+        lists.forEach((witness, list) -> known.stream()
+                .filter(id -> !id.equals(witness.id()) && list.find(id).isEmpty())
+                .map(id -> new Absence(witness, id))
+                .forEach(absence -> counted.put(absence, absences.getOrDefault(absence, 0) + 1)));
+        absences = counted;
+        counted.forEach((absence, count) -> {
+            // Skip the first round: the witness may be replaying its log, or lag by a moment.
+            boolean isDue = count > 1 && (Integer.bitCount(count) == 1 || count % MAX_BACKOFF_ROUNDS == 0);
+            if (isDue
+                    && !membership.isRefused(absence.member())
+                    && client.confirmsRemoval(absence.witness(), topology, absence.member())
+                            .join()) {
+                membership.removeConfirmed(absence.member(), absence.witness().id());
+            }
+        });
+    }
+}
