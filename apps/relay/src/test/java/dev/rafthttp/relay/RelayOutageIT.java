@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -25,11 +26,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What a relay in front of three members logs while one of them is down. */
+/** The log volume of a relay in front of three members. */
 class RelayOutageIT {
     private final List<RelayMember> members = Stream.of(Relays.A, Relays.B, Relays.C)
             .map(id -> Relays.member(id, Relays.freeUrl(), Relays.freeUrl()))
             .toList();
+    private final RelayOptions options = Relays.options(members.toArray(RelayMember[]::new));
 
     private JettyRaftTransport start(RelayMember member) {
         JettyRaftTransport transport = JettyRaftTransport.builder(member.id(), Relays.CLUSTER)
@@ -44,8 +46,8 @@ class RelayOutageIT {
     }
 
     /**
-     * Waits for the eight streams to and from c, as the relay sees them. Member c accepts a stream before the relay
-     * learns of it, and a dial that succeeds after c has stopped would end the outage.
+     * Waits until the relay has attached all eight streams to and from c. Member c accepts a stream before the relay
+     * notices, and a dial that succeeds after c has stopped would end the outage.
      */
     private static void awaitStreams(EventReader events) throws IOException {
         Set<List<JsonElement>> attached = new HashSet<>();
@@ -64,45 +66,65 @@ class RelayOutageIT {
                 .build();
     }
 
-    private static long unreachablePosts(Relay relay, MemberId from) {
-        return relay.traffic().of(from, Relays.C).types().values().stream()
-                .mapToLong(counts -> counts.dropped().getOrDefault("unreachable", 0L))
-                .sum();
+    private JettyRaftTransport startAndAwaitC() throws Exception {
+        HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        try (EventReader events = EventReader.open(http, options.api().listen(), "")) {
+            JettyRaftTransport c = start(members.get(2));
+            awaitStreams(events);
+            return c;
+        }
+    }
+
+    /** Excludes the members, which log on threads named after them. */
+    private static List<String> relayLines(LogLines log, Level minLevel) {
+        return log.all().stream()
+                .filter(line -> !line.getThreadName().startsWith("rafthttp-"))
+                .filter(line -> line.getLevel().isGreaterOrEqual(minLevel))
+                .map(ILoggingEvent::getFormattedMessage)
+                .toList();
+    }
+
+    /** Waits for a line about member c, while the other members keep posting to it. */
+    private static void awaitLine(LogLines log, String prefix, JettyRaftTransport a, JettyRaftTransport b) {
+        await().until(() -> {
+            a.send(heartbeat(Relays.A));
+            b.send(heartbeat(Relays.B));
+            return log.texts().stream().anyMatch(line -> line.startsWith(prefix));
+        });
     }
 
     @Test
-    void shouldWarnOncePerOutage() throws Exception {
-        RelayOptions options = Relays.options(members.toArray(RelayMember[]::new));
-        HttpClient http =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    void shouldWarnOnceAboutOutageAndNotAboutCleanShutdown() throws Exception {
         try (Relay relay = new Relay(options);
                 JettyRaftTransport a = start(members.get(0));
-                JettyRaftTransport b = start(members.get(1))) {
+                JettyRaftTransport b = start(members.get(1));
+                LogLines log = LogLines.named("dev.rafthttp")) {
             relay.start();
-            for (int outage = 0; outage < 2; outage++) {
-                JettyRaftTransport c;
-                try (EventReader events = EventReader.open(http, options.api().listen(), "")) {
-                    c = start(members.get(2));
-                    awaitStreams(events);
-                }
-                long before = unreachablePosts(relay, Relays.A);
-                try (LogLines log = LogLines.named("dev.rafthttp")) {
-                    c.close();
+            awaitLine(log, "member c is unreachable", a, b);
 
-                    await().until(() -> {
-                        a.send(heartbeat(Relays.A));
-                        b.send(heartbeat(Relays.B));
-                        return unreachablePosts(relay, Relays.A) > before + 10;
-                    });
+            startAndAwaitC().close();
+            awaitLine(log, "member c has shut down", a, b);
 
-                    // The members log too, on threads of their own.
-                    assertThat(log.all())
-                            .filteredOn(line -> line.getThreadName().startsWith("relay")
-                                    && line.getLevel().isGreaterOrEqual(Level.WARN))
-                            .singleElement()
-                            .satisfies(line ->
-                                    assertThat(line.getFormattedMessage()).startsWith("member c is unreachable: "));
-                }
+            assertThat(relayLines(log, Level.WARN)).singleElement().asString().startsWith("member c is unreachable: ");
+            assertThat(log.texts())
+                    .filteredOn(line -> line.startsWith("member c is reachable again"))
+                    .hasSize(1);
+        }
+    }
+
+    @Test
+    @SuppressWarnings("try")
+    void shouldNotWarnWhenRelayStops() throws Exception {
+        try (JettyRaftTransport a = start(members.get(0));
+                JettyRaftTransport b = start(members.get(1));
+                Relay relay = new Relay(options)) {
+            relay.start();
+            try (JettyRaftTransport c = startAndAwaitC();
+                    LogLines log = LogLines.named("dev.rafthttp")) {
+                relay.close();
+
+                assertThat(relayLines(log, Level.WARN)).isEmpty();
             }
         }
     }

@@ -289,6 +289,7 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
         Throwable end = cause == null ? endOf(result) : cause;
         if (cause == null && result.isSucceeded()) {
             peer.stats().closedGracefully();
+            environment.coupler().closedGracefully(peer.id());
         } else if (end instanceof PeerUnreachableException && peer.inbox().isReceiving()) {
             peer.stats().dialedStreamLost(type, end);
         }

@@ -59,6 +59,9 @@ public interface StreamCoupler extends TransportListener {
     /** A dial has failed, and not because the coupler has closed it. */
     default void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {}
 
+    /** The peer has ended a stream of etcd's dialect gracefully, as it does when it shuts down. */
+    default void closedGracefully(MemberId peer) {}
+
     /** The etcd version that the transport announces to its peers; empty: that of its configuration. */
     default Optional<ServerVersion> announcedVersion() {
         return Optional.empty();

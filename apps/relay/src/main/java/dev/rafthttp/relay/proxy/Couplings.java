@@ -48,7 +48,7 @@ final class Couplings {
     private final Scheduler scheduler;
     private final RelayEvents events;
     private final TargetListener targets;
-    private final OutageLog outages = new OutageLog();
+    private final OutageLog outages;
     private final Map<Link, Coupling> couplings = new ConcurrentHashMap<>();
     private final Map<Link, UplinkDialer> dialers = new ConcurrentHashMap<>();
 
@@ -82,6 +82,7 @@ final class Couplings {
         this.scheduler = scheduler;
         this.events = events;
         this.targets = targets;
+        this.outages = new OutageLog(scheduler);
     }
 
     /** Returns the coupler for a member's proxy. */
@@ -227,8 +228,13 @@ final class Couplings {
         public void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {
             // forwardRemoval logs removals.
             if (!(cause instanceof RemovedMemberException)) {
-                outages.failed(new OutageLog.Dial(proxied, peer, type), cause);
+                outages.onDialFailed(peer, cause);
             }
+        }
+
+        @Override
+        public void closedGracefully(MemberId peer) {
+            outages.onClosedGracefully(peer);
         }
 
         @Override
@@ -291,7 +297,7 @@ final class Couplings {
             @Override
             public void streamOpened(StreamType type, Direction direction) {
                 if (isDialed(peer, direction)) {
-                    outages.succeeded(new OutageLog.Dial(proxied, peer, type));
+                    outages.onDialSucceeded(peer);
                     targets.confirmed(peer);
                 }
                 removals.computeIfPresent(

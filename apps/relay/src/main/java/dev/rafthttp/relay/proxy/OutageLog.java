@@ -2,58 +2,83 @@ package dev.rafthttp.relay.proxy;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.Clock;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
- * Warns once when a member becomes unreachable, however many proxies and lanes notice it. Later reasons within the same
- * outage are warnings only if they will not go away by themselves. Any thread; guarded by its own lock.
+ * Logs one line when a member becomes unreachable and one when it recovers, however many proxies and lanes dial it. The
+ * first line is a warning unless the member shut down cleanly. Thread-safe.
  */
 final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);
 
-    /** A next hop may word each of its responses in another way. */
-    private final LogLimiter laterReasons = new LogLimiter(System::nanoTime);
+    /** Dials must keep failing this long. Another relay routinely rejects one that precedes its member's request. */
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The last reason of each dial that has not succeeded since. */
-    private final Map<Dial, String> failing = new HashMap<>();
+    /** A graceful close explains only an outage that follows it closely. Members also close streams to replace them. */
+    private static final long SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final Set<MemberId> unreachable = new HashSet<>();
+    private final Clock clock;
+    private final Map<MemberId, Outage> outages = new HashMap<>();
+    private final Map<MemberId, Long> gracefulCloseNanos = new HashMap<>();
 
-    /** A stream that one proxy dials at the next hop of a member. */
-    record Dial(MemberId proxy, MemberId member, StreamType type) {}
+    /** What has been logged about an outage. It only ever escalates. */
+    private enum Logged {
+        NOTHING,
+        SHUTDOWN,
+        UNREACHABLE,
+        /** A failure that needs an operator, such as a cluster ID mismatch. */
+        REJECTION
+    }
 
-    synchronized void failed(Dial dial, RaftTransportException cause) {
-        // The time that a dial is given changes from dial to dial.
-        String reason = cause.getMessage().replaceAll("\\d{1,19} ms", "");
-        boolean isNewReason = !failing.containsValue(reason);
-        // A member that starts accepts some streams before others. Those still belong to the last outage.
-        if (failing.put(dial, reason) == null && unreachable.add(dial.member())) {
-            LOG.warn("member {} is unreachable: {}", dial.member(), cause.getMessage());
-        } else if (isNewReason && laterReasons.acquire() >= 0) {
-            LOG.atLevel(cause.isPermanent() ? Level.WARN : Level.INFO)
-                    .log("member {} is still unreachable: {}", dial.member(), cause.getMessage());
+    private record Outage(long startNanos, Logged logged) {}
+
+    OutageLog(Clock clock) {
+        this.clock = clock;
+    }
+
+    synchronized void onClosedGracefully(MemberId member) {
+        gracefulCloseNanos.put(member, clock.nanoTime());
+    }
+
+    synchronized void onDialFailed(MemberId member, RaftTransportException cause) {
+        long now = clock.nanoTime();
+        Outage outage = outages.computeIfAbsent(member, key -> new Outage(now, Logged.NOTHING));
+        Logged kind = classify(member, outage, cause);
+        if (now - outage.startNanos() < GRACE_NANOS || kind.compareTo(outage.logged()) <= 0) {
+            return;
+        }
+        outages.put(member, new Outage(outage.startNanos(), kind));
+        if (kind == Logged.SHUTDOWN) {
+            LOG.info("member {} has shut down", member);
+        } else {
+            LOG.warn("member {} is unreachable: {}", member, cause.getMessage());
         }
     }
 
-    synchronized void succeeded(Dial dial) {
-        failing.remove(dial);
-        if (unreachable.remove(dial.member())) {
-            LOG.info("member {} is reachable again", dial.member());
+    private Logged classify(MemberId member, Outage outage, RaftTransportException cause) {
+        if (cause.isPermanent()) {
+            return Logged.REJECTION;
+        }
+        Long closed = gracefulCloseNanos.get(member);
+        return closed != null && outage.startNanos() - closed < SHUTDOWN_NANOS ? Logged.SHUTDOWN : Logged.UNREACHABLE;
+    }
+
+    synchronized void onDialSucceeded(MemberId member) {
+        gracefulCloseNanos.remove(member);
+        Outage outage = outages.remove(member);
+        if (outage != null && outage.logged() != Logged.NOTHING) {
+            long seconds = TimeUnit.NANOSECONDS.toSeconds(clock.nanoTime() - outage.startNanos());
+            LOG.info("member {} is reachable again after {} s", member, seconds);
         }
     }
 
-    /** The member has been removed. */
     synchronized void forget(MemberId member) {
-        failing.keySet()
-                .removeIf(dial -> dial.member().equals(member) || dial.proxy().equals(member));
-        unreachable.remove(member);
+        gracefulCloseNanos.remove(member);
+        outages.remove(member);
     }
 }
