@@ -203,6 +203,6 @@ class RelayEventsIT {
 
         assertThat(org.assertj.core.api.Assertions.catchThrowable(() -> events.await("nothing")))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageStartingWith("the events ended before");
+                .hasMessageStartingWith("stream ended without");
     }
 }
