@@ -6,8 +6,8 @@ import dev.rafthttp.relay.discovery.DiscoveryOptions;
 import dev.rafthttp.relay.discovery.ListedMember;
 import dev.rafthttp.relay.discovery.MemberListClient;
 import dev.rafthttp.relay.proxy.RelayMember;
-import dev.rafthttp.relay.proxy.TargetVerifier.Verdict;
 import dev.rafthttp.relay.proxy.TargetVerifier;
+import dev.rafthttp.relay.proxy.TargetVerifier.Verdict;
 import dev.rafthttp.relay.proxy.Topology;
 import java.net.URI;
 import java.util.ArrayList;
@@ -34,7 +34,12 @@ final class MemberRouter {
         }
     }
 
-    MemberRouter(Topology topology, DiscoveryOptions discovery, Membership membership, MemberListClient client, TargetVerifier verifier) {
+    MemberRouter(
+            Topology topology,
+            DiscoveryOptions discovery,
+            Membership membership,
+            MemberListClient client,
+            TargetVerifier verifier) {
         this.topology = topology;
         this.discovery = discovery;
         this.membership = membership;
@@ -82,20 +87,21 @@ final class MemberRouter {
             throw new NoRouteException(String.valueOf(e.getMessage()));
         }
         if (frontends.isEmpty()) {
-            throw new NoRouteException(
-                    obstacles.isEmpty() ? "no http or https peer URL" : obstacles.get(0));
+            throw new NoRouteException(obstacles.isEmpty() ? "no http or https peer URL" : obstacles.get(0));
         }
     }
 
     /** A known target is kept until it fails. For uplinks, the API overrides the options, which override the saved state. */
-    private URI nextHop(ListedMember member, String name, Optional<RelayMember> present, Map<MemberId, URI> reportedUplinks) throws NoRouteException {
+    private URI nextHop(
+            ListedMember member, String name, Optional<RelayMember> present, Map<MemberId, URI> reportedUplinks)
+            throws NoRouteException {
         MemberId id = member.id();
         Optional<URI> known = present.map(RelayMember::nextHop);
         String remedy = "; set one with PUT " + MembersApi.PATH + "/" + id;
         if (topology.isDirect(id)) {
             return known.or(() -> targetsOf(name, member).stream().findFirst())
-                    .orElseThrow(() -> new NoRouteException(
-                            "no free target in --targets or at --target-port-offset" + remedy));
+                    .orElseThrow(() ->
+                            new NoRouteException("no free target in --targets or at --target-port-offset" + remedy));
         }
         return discovery
                 .uplinkOf(name, id)

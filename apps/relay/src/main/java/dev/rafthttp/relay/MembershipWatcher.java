@@ -243,7 +243,12 @@ final class MembershipWatcher implements AutoCloseable {
         foreign.forEach((id, reason) -> membership
                 .find(id)
                 .ifPresent(member -> found.put(
-                        id, new Unrouted(id, member.name(), MemberRouter.entryOf(member, listed).peerUrls(), reason))));
+                        id,
+                        new Unrouted(
+                                id,
+                                member.name(),
+                                MemberRouter.entryOf(member, listed).peerUrls(),
+                                reason))));
         membership.all().stream()
                 .filter(verifier::isMisrouted)
                 .forEach(member -> found.put(member.id(), Unrouted.misrouted(member)));

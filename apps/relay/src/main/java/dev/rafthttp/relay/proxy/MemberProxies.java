@@ -43,9 +43,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All member proxies, and the one rule between them: <em>a message that A sent leaves by the transport that proxies A</em>.
+ * Creates, updates and removes the member proxies. One rule connects them: <em>a message sent by A leaves through the
+ * transport that proxies A</em>.
  *
- * <p>Changes are made under the lock of this object; messages pass without it.
+ * <p>Membership changes hold this object's lock; forwarding messages does not.
  */
 public final class MemberProxies implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberProxies.class);
@@ -99,9 +100,9 @@ public final class MemberProxies implements AutoCloseable {
         this.faults = faults;
         this.uploads = uploads;
         this.received = new ReceiveBudget(settings.limits().receiveBytes());
-        this.events = new RelayEvents(log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
-        this.couplings =
-                new Couplings(topology, this::streams, timer, events, new Targets());
+        this.events = new RelayEvents(
+                log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
+        this.couplings = new Couplings(topology, this::streams, timer, events, new Targets());
     }
 
     private final class Targets implements Couplings.TargetListener {
@@ -150,7 +151,7 @@ public final class MemberProxies implements AutoCloseable {
         return Optional.ofNullable(unknownSender.getAndSet(null));
     }
 
-    /** Adds what only the uplink does to the handler of a proxy. */
+    /** Wraps the local member's handler, which serves the uplink, in an {@link UplinkDirectory}. */
     private Handler wrap(MemberId proxied, Handler handler) {
         return topology.isLocal(proxied) ? new UplinkDirectory(this::otherUplinks, this::sawSender, handler) : handler;
     }
@@ -168,13 +169,13 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** The streams of a member's proxy, if there is one now. */
+    /** Returns the streams of a member's proxy, or empty if it has no proxy. */
     private Optional<StreamControl> streams(MemberId id) {
         return Optional.ofNullable(proxies.get(id)).map(MemberProxy::streams);
     }
 
     /**
-     * Binds a URL, and releases it again.
+     * Checks that a URL can be bound, and releases it again.
      *
      * @throws CannotListenException if it cannot be bound
      */
@@ -188,9 +189,9 @@ public final class MemberProxies implements AutoCloseable {
     }
 
     /**
-     * Starts with these members.
+     * Starts a proxy for each member. On failure, closes all of them.
      *
-     * @throws CannotListenException if a URL cannot be bound. After this or any other failure nothing runs
+     * @throws CannotListenException if a URL cannot be bound
      */
     public synchronized void start(Collection<RelayMember> members) {
         try {
@@ -237,9 +238,9 @@ public final class MemberProxies implements AutoCloseable {
     }
 
     /**
-     * Adds a member, or moves it, without disturbing the others.
+     * Adds or updates a member without disturbing the others.
      *
-     * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
+     * @throws CannotListenException if a frontend cannot be bound, in which case nothing changes
      */
     public synchronized void put(RelayMember member) {
         MemberProxy proxy = proxies.get(member.id());
@@ -276,7 +277,7 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Removes a member: it has no member proxy from now on, and is told that it has been removed. */
+    /** Closes a member's proxy, and rejects its future requests as coming from a removed member. */
     public synchronized void remove(Removal removal) {
         MemberId member = removal.member();
         if (removed.putIfAbsent(member, removal) == null) {
@@ -294,29 +295,29 @@ public final class MemberProxies implements AutoCloseable {
         }
     }
 
-    /** Whether a stream to or from a member behind this relay carries messages now. */
+    /** Returns whether any link is carrying messages. */
     public boolean isAnyLinkAttached() {
         return couplings.isAnyAttached();
     }
 
-    /** The member proxies of all members, in the order of the members' IDs. */
+    /** Returns all proxies, ordered by member ID. */
     public List<MemberProxy> all() {
         return new ArrayList<>(proxies.values());
     }
 
-    /** The members that are refused as removed, and those of which another member last said so; in the order of their IDs. */
+    /** Returns the members that this relay or another member rejects as removed, ordered by ID. */
     public List<Removal> removed() {
         Map<MemberId, Removal> all = new TreeMap<>(couplings.removals());
         all.putAll(removed);
         return new ArrayList<>(all.values());
     }
 
-    /** The transport that sends snapshots over the uplinks; empty if the relay is alone, or does not run. */
+    /** Returns the transport that sends snapshots over the uplinks, or empty if the relay is alone or not running. */
     public Optional<RaftTransport> uplinks() {
         return topology.local().map(proxies::get).map(MemberProxy::transport);
     }
 
-    /** The threads for which traffic waits, by a description. Takes no lock. */
+    /** Returns the threads that traffic depends on, by description. Does not lock. */
     public Map<String, Executor> threads() {
         Map<String, Executor> all = new LinkedHashMap<>();
         all.put("thread pool", threads.pool());
@@ -326,7 +327,7 @@ public final class MemberProxies implements AutoCloseable {
         return all;
     }
 
-    /** Closes all member proxies at the same time, so that all take no longer than one. */
+    /** Closes the proxies in parallel, so that their grace periods overlap. */
     @Override
     public synchronized void close() {
         timer.close();

@@ -38,8 +38,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Acts as one member towards the others: a transport for all Raft traffic and a forwarder for all other requests, behind one
- * frontend. Changed by {@link MemberProxies} only, under its lock; messages are sent from any thread.
+ * Represents one member to the others. A single frontend passes Raft traffic to a transport, and all other requests to
+ * a forwarder. Only {@link MemberProxies} modifies it, under its lock; any thread may send messages.
  */
 public final class MemberProxy implements AutoCloseable {
     private final Topology topology;
@@ -50,7 +50,7 @@ public final class MemberProxy implements AutoCloseable {
     private final Frontend frontend;
     private final Forwarder forwarder;
 
-    /** The members to which it talks. */
+    /** The members that were added as peers. */
     private final Set<MemberId> met = new HashSet<>();
 
     private boolean started;
@@ -122,7 +122,7 @@ public final class MemberProxy implements AutoCloseable {
                 settings.access());
     }
 
-    /** A request in the name of a member behind an uplink only shows that its relay runs. */
+    /** A request on behalf of a member behind an uplink proves only that its relay is running. */
     private void heard(MemberId sender, Traffic traffic) {
         if (topology.isDirect(sender)) {
             traffic.raft().markAlive(sender);
@@ -138,7 +138,7 @@ public final class MemberProxy implements AutoCloseable {
         };
     }
 
-    /** Gives Raft traffic to the transport, and all other requests to the forwarder. */
+    /** Routes Raft traffic to the transport, and all other requests to the forwarder. */
     private static final class Router extends Handler.Sequence {
         private final PeerPaths paths;
         private final Handler transport;
@@ -161,7 +161,6 @@ public final class MemberProxy implements AutoCloseable {
         }
     }
 
-    /** The configuration of the transport that proxies a member. */
     private static JettyRaftTransport.Builder builder(
             RelayMember member, Topology topology, Duration grace, TransportSettings settings) {
         JettyRaftTransport.Builder config = settings.builder(member.id(), topology.cluster())
@@ -171,8 +170,8 @@ public final class MemberProxy implements AutoCloseable {
                 .unknownTypes(true)
                 .closeTimeout(grace);
         if (!topology.isLocal(member.id())) {
-            // The options are for uplinks. This transport posts snapshots to a member directly, whose sync may take
-            // long.
+            // The snapshot options apply to uplinks. This transport posts directly to a member, whose fsync may be
+            // slow.
             config.snapshotRate(0).snapshotTimeout(Forwarder.IDLE_TIMEOUT);
         }
         topology.tls().ifPresent(topology.areListenersPlain() ? config::dialTls : config::tls);
@@ -184,7 +183,7 @@ public final class MemberProxy implements AutoCloseable {
         return member;
     }
 
-    /** Takes the ports it listens at, and handles no request yet. */
+    /** Binds the frontend without handling requests yet. */
     void bind() {
         frontend.listen(topology.listens(member));
     }
@@ -197,9 +196,9 @@ public final class MemberProxy implements AutoCloseable {
     }
 
     /**
-     * Moves to other frontends and another next hop.
+     * Applies new frontends and a new next hop.
      *
-     * @throws CannotListenException if a frontend cannot be bound; nothing has changed then
+     * @throws CannotListenException if a frontend cannot be bound, in which case nothing changes
      */
     void update(RelayMember changed) {
         frontend.listen(topology.listens(changed));
@@ -210,7 +209,7 @@ public final class MemberProxy implements AutoCloseable {
         }
     }
 
-    /** Talks to another member, from now on or at another URL. */
+    /** Adds a member as a peer, or updates its URL. */
     void meet(RelayMember other) {
         if (topology.arePeers(member.id(), other.id())) {
             List<URI> urls = List.of(other.nextHop());
@@ -226,33 +225,31 @@ public final class MemberProxy implements AutoCloseable {
         }
     }
 
-    /** No longer talks to another member. */
+    /** Removes a peer. */
     void forget(MemberId other) {
         met.remove(other);
         transport.removePeer(other);
     }
 
-    /** Sends a message of the member that it proxies. The stage waits for capacity in the lane. */
+    /** Sends a message on behalf of the proxied member. The stage completes when the lane has room for it. */
     CompletionStage<Void> send(Message message) {
         return internals.sendWithBackpressure(Envelope.of(message));
     }
 
-    /** Sends the snapshots of the member that it proxies. */
     RaftTransport transport() {
         return transport;
     }
 
-    /** The ID that the requests of its transport carry. */
+    /** Returns the instance ID in the transport's requests. */
     String instance() {
         return internals.instance().toString();
     }
 
-    /** Opens and closes its streams, each together with its other half. */
     StreamControl streams() {
         return internals;
     }
 
-    /** The threads for which its traffic waits, by a description. */
+    /** Returns the threads that this proxy's traffic depends on, by description. */
     Map<String, Executor> threads() {
         Map<String, Executor> threads = transport.threads();
         threads.putAll(frontend.selectors());
@@ -263,17 +260,20 @@ public final class MemberProxy implements AutoCloseable {
         return transport.status();
     }
 
-    /** The etcd version that the member has announced, and that this member proxy announces; empty before its first stream. */
+    /**
+     * Returns the etcd version that the member announced, or empty before its first stream. The proxy announces the
+     * same.
+     */
     public Optional<ServerVersion> version() {
         return couplings.versionOf(member.id());
     }
 
-    /** How many connections to it were closed because of limits, by reason. */
+    /** Returns the number of connections closed by a limit, by reason. */
     public Map<String, Long> refusedConnections() {
         return frontend.refusedConnections();
     }
 
-    /** How many responses had a status of 400 or above, by status. */
+    /** Returns the number of responses with status 400 or above, by status. */
     public Map<Integer, Long> refusedRequests() {
         return frontend.refusedRequests();
     }

@@ -7,21 +7,21 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.RemovedMemberException;
-import dev.rafthttp.fixture.VirtualScheduler;
-import dev.rafthttp.internal.error.Reopening;
-import dev.rafthttp.spi.PeerListener;
-import java.time.Duration;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.admin.events.EventLog;
+import dev.rafthttp.fixture.VirtualScheduler;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.relay.StreamControl;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.relay.StreamCoupler.StreamRequest;
 import dev.rafthttp.relay.fixture.Relays;
+import dev.rafthttp.spi.PeerListener;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -243,5 +243,4 @@ class CouplingsTest {
 
         assertThat(refusals).singleElement().asString().contains("has been removed");
     }
-
 }
