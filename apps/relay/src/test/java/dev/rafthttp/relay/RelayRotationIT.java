@@ -103,7 +103,7 @@ class RelayRotationIT {
             each.use(next.issue("new-" + each.member(), "127.0.0.1"));
         }
         String withNew = ".* certificate CN=new-relay.* peer's CN=new-";
-        sendUntil(() -> lines("^ending" + withNew) >= 4 && lines("^opened" + withNew + "relay") >= uplinkStreams);
+        sendUntil(() -> lines("^closing" + withNew) >= 4 && lines("^reopened" + withNew + "relay") >= uplinkStreams);
         sendSome();
         // Each member and each member proxy reads the files, for the second time.
         int transports = 2 + 2 * relays.size();

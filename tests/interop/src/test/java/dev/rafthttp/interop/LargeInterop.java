@@ -19,7 +19,7 @@ abstract class LargeInterop extends ClusterScenarios {
     /** Exceeds the 5,000 entries that a leader retains for slow followers. */
     private static final int PUTS_TO_FORCE_SNAPSHOT = 6_000;
 
-    private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that it dials again");
+    private static final Pattern CLOSED_FOR_RENEWAL = Pattern.compile("so that it redials");
     private static final Pattern DIAL_TIMEOUT = Pattern.compile(
             "did not (respond|accept) within|failed to reopen|timed out waiting for a stream|(?i:timeout)");
 
