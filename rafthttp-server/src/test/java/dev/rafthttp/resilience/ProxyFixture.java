@@ -32,6 +32,7 @@ abstract class ProxyFixture {
     static final List<Lane> STREAMS = List.of(Lane.MSGAPP, Lane.MESSAGE);
 
     final LogLines log = LogLines.named("dev.rafthttp.internal.peer.ProxyDetector");
+    private final LogLines outages = LogLines.named("dev.rafthttp.internal.stats.OutageLog");
     private final Map<Lane, List<Message>> received = new ConcurrentHashMap<>();
     private final List<Message> apps = new ArrayList<>();
     private final List<Message> heartbeats = new ArrayList<>();
@@ -51,6 +52,7 @@ abstract class ProxyFixture {
         receiver.close();
         proxy.close();
         log.close();
+        outages.close();
     }
 
     private List<Message> receivedOn(Lane lane) {
@@ -117,8 +119,9 @@ abstract class ProxyFixture {
 
     /** The warnings about the member behind the proxy. */
     List<String> warnings() {
-        return log.warnings().stream()
-                .filter(line -> line.contains("to peer 2"))
+        return Stream.concat(
+                        log.warnings().stream(), outages.warnings().stream().filter(line -> line.endsWith("retrying")))
+                .filter(line -> line.contains("peer 2 "))
                 .toList();
     }
 }

@@ -90,7 +90,7 @@ class UserCodeIT {
                 UserCodeIT::connect,
                 "TransportListener.forPeer",
                 "PeerListener.started",
-                "PeerListener.active",
+                "PeerListener.activeChanged",
                 "PeerListener.streamOpened",
                 "PeerListener.versionAnnounced"),
         MESSAGES(
@@ -119,7 +119,7 @@ class UserCodeIT {
                 UserCodeIT::outage,
                 "RaftCallback.reportUnreachable",
                 "PeerListener.unreachable",
-                "PeerListener.active",
+                "PeerListener.activeChanged",
                 "PeerListener.streamClosed",
                 "PeerListener.dialFailed",
                 "PeerListener.dropped"),

@@ -21,7 +21,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.eclipse.jetty.client.HttpClient;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -156,7 +155,7 @@ class ProberIT extends DialFixture {
     }
 
     @Test
-    void shouldLogOnlyChangesWhenThePeerComesAndGoes() {
+    void shouldNotLogFailedProbes() {
         peer.respond(PROBE, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
         start();
         awaitMoreProbes(3);
@@ -164,14 +163,7 @@ class ProberIT extends DialFixture {
         awaitHealthyProbe();
         awaitMoreProbes(2);
 
-        // On a busy machine it may go and come once more.
-        List<String> changes = log.texts();
-        assertThat(changes)
-                .hasSizeGreaterThanOrEqualTo(2)
-                .isEqualTo(IntStream.range(0, changes.size())
-                        .mapToObj(i -> "peer b2 at " + peer.url()
-                                + (i % 2 == 0 ? " does not respond to" : " responds to") + " probes")
-                        .toList());
+        assertThat(log.texts()).as("outages have their own lines").isEmpty();
     }
 
     @Test

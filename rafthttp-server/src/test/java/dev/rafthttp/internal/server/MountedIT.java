@@ -90,7 +90,7 @@ class MountedIT {
     void shouldWarnThatTheLimitsDoNotApplyWhenMounted() throws Exception {
         mount(Dialect.PUSH, "http://127.0.0.1:1", new HttpConnectionFactory());
 
-        assertThat(log.warnings()).singleElement().asString().contains("has to limit connections");
+        assertThat(log.warnings()).singleElement().asString().contains("must limit connections");
     }
 
     private Session connectByHttp2(Dialect dialect) throws Exception {
