@@ -22,6 +22,10 @@ module dev.rafthttp.core {
             dev.rafthttp.client,
             dev.rafthttp.server,
             dev.rafthttp.sidecarclient;
+    exports dev.rafthttp.internal.memory to
+            dev.rafthttp.client,
+            dev.rafthttp.server,
+            dev.rafthttp.sidecarclient;
     exports dev.rafthttp.internal.net to
             dev.rafthttp.client,
             dev.rafthttp.microraft,

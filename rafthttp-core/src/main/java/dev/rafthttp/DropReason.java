@@ -51,7 +51,7 @@ public enum DropReason {
     /** A sidecar could not parse a message from its node. */
     MALFORMED("malformed"),
 
-    /** A sidecar reached its memory limit for messages from its node. */
+    /** The memory budget was exhausted, and the recipient was stalled or had one of the largest queues. */
     MEMORY_LIMIT("memory_limit"),
 
     /** A sidecar could not write a large MsgSnap from its node to the snapshot directory. */

@@ -1,5 +1,6 @@
 package dev.rafthttp;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -10,9 +11,21 @@ import java.util.Optional;
  * @param member the local member's ID
  * @param cluster the cluster ID
  * @param peers the peers and remotes, sorted by ID
+ * @param memory the memory budget, which other transports in the JVM may share
  * @param removed the report that the local member was removed from the cluster, if any
  */
-public record TransportStatus(MemberId member, ClusterId cluster, List<PeerStatus> peers, Optional<Removal> removed) {
+public record TransportStatus(
+        MemberId member, ClusterId cluster, List<PeerStatus> peers, Memory memory, Optional<Removal> removed) {
+    /**
+     * The state of a memory budget.
+     *
+     * @param usedBytes the memory for messages that are queued, being written or being decoded, and for buffers
+     * @param limitBytes the size of the budget
+     * @param maxMessageBytes the transport's message size limit
+     * @param pressure how long messages have been dropped or delayed for lack of memory; zero if they are not now
+     */
+    public record Memory(long usedBytes, long limitBytes, int maxMessageBytes, Duration pressure) {}
+
     /**
      * The first report that this member was removed from the cluster.
      *

@@ -21,4 +21,9 @@ final class InternalBuilder extends JettyRaftTransport.Builder implements Builde
     public void eventLoop(EventLoop loop) {
         eventLoop = loop;
     }
+
+    @Override
+    public int messageLimit() {
+        return super.messageLimit();
+    }
 }

@@ -8,7 +8,6 @@ import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
@@ -20,12 +19,14 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.config.TransportConfig.TlsContext;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler;
 import dev.rafthttp.internal.tls.TlsFileException;
 import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsMaterial;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.ProxyUrl;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.spi.SnapshotReceiver;
@@ -118,13 +119,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         /** Effectively infinite, but does not overflow in nanoseconds. */
         private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
-        private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-
-        /** A peer may use half of the receive budget, so the budget must hold the largest message twice. */
-        private static final int BUDGET_PER_MESSAGE = 2;
-
-        /** A post needs twice as much, because its body and its decoded message are in memory together. */
-        private static final int BUDGET_PER_POST = 4;
+        private static final int MIN_MESSAGE_BYTES = 1 << 10;
+        private static final int MIN_MEMORY_BYTES = 1 << 20;
 
         private final MemberId member;
         private final ClusterId cluster;
@@ -159,10 +155,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         private Duration slowDelay = Timers.DEFAULT_SLOW_DELAY;
         private Duration closeTimeout = Timers.DEFAULT_CLOSE_TIMEOUT;
 
-        private @Nullable Integer maxMessageBytes;
-        private @Nullable Integer maxPostBytes;
-        private int maxQueueBytes = HeapLimits.OF_JVM.queueBytes();
-        private @Nullable ReceiveBudget receiveBudget;
+        private @Nullable Long maxMessageBytes;
+        private MemoryBudget memory = MemoryBudget.ofProcess();
         private AccessLimits access = AccessLimits.DEFAULT;
         private @Nullable Executor executor;
 
@@ -422,39 +416,33 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
         }
 
         /**
-         * The largest message, however it arrives: 1 KiB to 1 GiB, and at most half of the heap and of the receive
-         * budget. Default {@link HeapLimits#messageBytes}, or the post limit if that is larger.
+         * Lowers the size limit for messages, excluding separate snapshot data. The size of a message is its encoded
+         * length, or more if it consists of many thousands of tiny entries.
+         *
+         * @param bytes at least 1 KiB, and at most the default: a quarter of the {@linkplain #maxMemoryBytes memory
+         *     budget}, up to 512 MiB
          */
         public Builder maxMessageBytes(long bytes) {
-            maxMessageBytes = size("the message limit", bytes, HEAP_BYTES / BUDGET_PER_MESSAGE);
+            check(
+                    bytes >= MIN_MESSAGE_BYTES,
+                    "message size limit must be at least " + MIN_MESSAGE_BYTES + " bytes: " + bytes);
+            maxMessageBytes = bytes;
             return this;
         }
 
         /**
-         * The largest posted message, excluding snapshot data: 1 KiB to 1 GiB, at most the message limit, and at most
-         * a quarter of the heap and of the receive budget. Default {@link HeapLimits#postBytes}, within those bounds.
+         * Gives this transport a memory budget of its own. The budget covers all queued messages, messages being written
+         * or decoded, and buffers. By default, all transports in the JVM share one budget of half the maximum heap size.
+         *
+         * @param bytes from 1 MiB to half the maximum heap size
          */
-        public Builder maxPostBytes(long bytes) {
-            maxPostBytes = size("the post limit", bytes, HEAP_BYTES / BUDGET_PER_POST);
-            return this;
-        }
-
-        /**
-         * The bytes that may wait in the queue of one lane to one peer, which also holds at most 4,096 messages: 1 KiB
-         * to 1 GiB, and at most the heap. Default {@link HeapLimits#queueBytes}.
-         */
-        public Builder maxQueueBytes(long bytes) {
-            maxQueueBytes = size("the queue limit", bytes, HEAP_BYTES);
-            return this;
-        }
-
-        /**
-         * Limits the memory for everything that is being received. A stream that exceeds it is closed, and a post gets
-         * 503. One peer may use half, and so may all posts whose sender has no certificate. Default: a budget of {@link
-         * HeapLimits#receiveBytes} for this transport alone, or more if the message or post limit needs it.
-         */
-        public Builder receiveBudget(ReceiveBudget budget) {
-            receiveBudget = requireNonNull(budget, "budget");
+        public Builder maxMemoryBytes(long bytes) {
+            long max = MemoryBudget.ofProcess().maxBytes();
+            check(
+                    bytes >= MIN_MEMORY_BYTES && bytes <= max,
+                    "memory budget must be between " + LogText.size(MIN_MEMORY_BYTES) + " and half the heap ("
+                            + LogText.size(max) + "): " + bytes + " bytes");
+            memory = new MemoryBudget(bytes);
             return this;
         }
 
@@ -516,10 +504,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                             || !coupler.equals(StreamCoupler.NONE),
                     "cannot enforce connection limits without a listen address; call listen, or limit the"
                             + " connectors of the application's server");
-            HeapLimits limits = limits();
-            ReceiveBudget budget = receiveBudget != null ? receiveBudget : new ReceiveBudget(limits.receiveBytes());
-            TransportRuntime runtime =
-                    new TransportRuntime(config(limits), callback, listeners, coupler, budget.memory);
+            memory.checkPeerLimit(peers.size());
+            TransportRuntime runtime = new TransportRuntime(config(), callback, listeners, coupler);
             EventLoop loop = eventLoop != null ? eventLoop : new EventLoop(runtime.threads());
             JettyRaftTransport transport =
                     new ListeningTransport(runtime, loop, addresses, Optional.ofNullable(snapshots));
@@ -527,36 +513,11 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             return transport;
         }
 
-        private long defaultBudget() {
-            long needed = Math.max(
-                    (long) BUDGET_PER_MESSAGE * requireNonNullElse(maxMessageBytes, 0),
-                    (long) BUDGET_PER_POST * requireNonNullElse(maxPostBytes, 0));
-            return Math.max(needed, HeapLimits.OF_JVM.receiveBytes());
+        int messageLimit() {
+            return maxMessageBytes == null ? memory.maxMessageBytes() : memory.checkMessageLimit(maxMessageBytes);
         }
 
-        /** The memory limits that a transport built now would have, as configured or as derived from the heap. */
-        public HeapLimits limits() {
-            long budget = receiveBudget != null ? receiveBudget.memory.maxBytes() : defaultBudget();
-            int defaultMessage = Math.max(HeapLimits.OF_JVM.messageBytes(), requireNonNullElse(maxPostBytes, 0));
-            int message = fit("message", maxMessageBytes, defaultMessage, budget / BUDGET_PER_MESSAGE);
-            int post = fit(
-                    "post", maxPostBytes, Math.min(HeapLimits.OF_JVM.postBytes(), message), budget / BUDGET_PER_POST);
-            check(post <= message, "the post limit is " + post + " bytes, above the message limit of " + message);
-            return new HeapLimits(message, post, maxQueueBytes, budget);
-        }
-
-        /** A default shrinks to what the receive budget allows. An explicit limit that is larger could never be met. */
-        private static int fit(String what, @Nullable Integer explicit, int byDefault, long allowed) {
-            if (explicit == null) {
-                return (int) Math.min(byDefault, allowed);
-            }
-            check(
-                    explicit <= allowed,
-                    "the " + what + " limit is " + explicit + " bytes, but the receive budget allows only " + allowed);
-            return explicit;
-        }
-
-        private TransportConfig config(HeapLimits limits) {
+        private TransportConfig config() {
             Timers timers = Timers.of(
                     unreachableTimeout,
                     requireNonNullElse(streamTimeout, Timers.defaultStreamTimeout(unreachableTimeout)),
@@ -576,7 +537,8 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
                     heartbeatCoalescing,
                     timers,
                     Capacities.DEFAULT,
-                    limits,
+                    messageLimit(),
+                    memory,
                     access,
                     snapshotRate,
                     Optional.ofNullable(tlsFiles),
@@ -607,15 +569,6 @@ public sealed interface JettyRaftTransport extends RaftTransport permits Listeni
             } catch (TlsFilesException e) {
                 throw new TlsFileException(e.errors().get(0).path(), e);
             }
-        }
-
-        private static int size(String what, long bytes, long heapAllows) {
-            long max = Math.min(1 << 30, heapAllows);
-            check(
-                    bytes >= 1 << 10 && bytes <= max,
-                    what + " is " + bytes + " bytes: expected 1024 to " + max
-                            + (max == heapAllows ? " with a heap of " + HEAP_BYTES : ""));
-            return (int) bytes;
         }
 
         private static Duration inRange(String what, Duration value, Duration min, Duration max) {

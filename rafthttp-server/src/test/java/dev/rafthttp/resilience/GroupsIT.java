@@ -15,6 +15,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
+import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -23,13 +24,13 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
 import dev.rafthttp.spi.FileSnapshotStore;
 import dev.rafthttp.spi.FileSnapshotStore.Key;
 import dev.rafthttp.transport.JettyRaftTransport;
-import dev.rafthttp.transport.ReceiveBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -104,8 +105,7 @@ class GroupsIT {
         JettyRaftTransport transport = options.apply(JettyRaftTransport.builder(id, new ClusterId(1))
                         .listen("127.0.0.1", 0)
                         .groups(true)
-                        .maxQueueBytes(16 << 20)
-                        .receiveBudget(new ReceiveBudget(64 << 20))
+                        .maxMemoryBytes(24 << 20)
                         .snapshotReceiver(new FileSnapshotStore(folder.resolve(id.toString())))
                         .streamTimeout(LIMIT)
                         .unreachableTimeout(LIMIT))
@@ -209,7 +209,7 @@ class GroupsIT {
     void shouldLoseNothingOfOtherGroupsWhenOneFloodsAndOneTakesNothing(HttpProxy.Chunked chunked) throws IOException {
         CompletableFuture<Void> stall = new CompletableFuture<>();
         b.stalled.put(2L, stall);
-        connect(b, chunked, options -> options.receiveBudget(new ReceiveBudget(64 << 20)));
+        connect(b, chunked, UnaryOperator.identity());
 
         for (int round = 0; round < 4; round++) {
             for (int i = 0; i < 8; i++) {
@@ -221,8 +221,8 @@ class GroupsIT {
         }
 
         assertThat(b.of(2)).hasSize(1);
-        await().atMost(LIMIT).until(() -> a.drops.contains("2 backlog_full") || a.drops.contains("2 queue_full"));
-        assertThat(a.drops).isSubsetOf("1 queue_full", "2 queue_full", "2 backlog_full");
+        await().atMost(LIMIT).until(() -> a.drops.contains("2 backlog_full") || a.drops.contains("2 memory_limit"));
+        assertThat(a.drops).isSubsetOf("1 memory_limit", "2 memory_limit", "2 backlog_full");
         if (chunked == HttpProxy.Chunked.PASSED) {
             // Before batches begin, dials fail.
             assertThat(a.unreachable).hasValue(0);
@@ -301,6 +301,26 @@ class GroupsIT {
         });
         assertThat(sender.status().peers().get(0).maxMessageBytes().map(MessageLimits::peer))
                 .contains(1 << 19);
+    }
+
+    @Test
+    void shouldKeepStreamOpenWhenMessageOfTinyEntriesIsAtReceiverLimit() throws IOException {
+        connect();
+        int limit = receiver.status().memory().maxMessageBytes();
+        Entry entry =
+                Entry.newBuilder().setTerm(1).setData(MIB.substring(0, 64)).build();
+        Message large = message(MessageType.MsgApp)
+                .addAllEntries(Collections.nCopies(limit / 100, entry))
+                .build();
+        assertThat(MessageSize.of(large)).isBetween(limit / 10 * 9, limit);
+
+        for (int round = 1; round <= 3; round++) {
+            sendRound(1, 1, large);
+            sendRound(2, 2, app(round, ByteString.EMPTY));
+            awaitInEach(1, 2, round);
+        }
+
+        assertThat(lane(Lane.MSGAPP).lastFailure()).isEmpty();
     }
 
     @Test

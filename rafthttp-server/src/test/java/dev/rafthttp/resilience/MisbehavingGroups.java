@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.PeerStatus.LaneStatus;
@@ -37,6 +36,7 @@ final class MisbehavingGroups implements RaftCallback {
     private static final long FIRST_HEALTHY = 1_000_000;
     private static final List<Integer> HEALTHY_BYTES = List.of(100, 10 << 10, 1 << 20);
     private static final int ROUNDS = 20;
+    private static final long BUDGET_BYTES = 16 << 20;
 
     enum Behavior {
         /** Their Raft takes nothing, while their leaders send twice what the backlog holds, in all. */
@@ -83,6 +83,7 @@ final class MisbehavingGroups implements RaftCallback {
         JettyRaftTransport transport = JettyRaftTransport.builder(id, new ClusterId(1))
                 .listen("127.0.0.1", 0)
                 .groups(true)
+                .maxMemoryBytes(BUDGET_BYTES)
                 .streamTimeout(LIMIT)
                 .unreachableTimeout(LIMIT)
                 .build(this);
@@ -112,12 +113,12 @@ final class MisbehavingGroups implements RaftCallback {
             await().atMost(LIMIT).until(() -> !reported.isEmpty());
             assertThat(unreachable).hasValue(0);
             assertThat(lane(sender).lastFailure()).isEmpty();
-            assertThat(usedHeap()).isLessThan(3L * HeapLimits.OF_JVM.queueBytes() + (24 << 20));
+            assertThat(usedHeap()).isLessThan(2 * BUDGET_BYTES + (24 << 20));
         }
     }
 
     private void sendRound(JettyRaftTransport sender) {
-        long bytes = 2L * HeapLimits.OF_JVM.queueBytes() / (behavior == Behavior.STALLED ? ROUNDS : 1);
+        long bytes = 2 * BUDGET_BYTES / (behavior == Behavior.STALLED ? ROUNDS : 1);
         Message entry = append((int) Math.min(64 << 10, bytes / groups / (behavior == Behavior.STALLED ? 1 : 4)));
         for (long sent = 0; sent * entry.getSerializedSize() < bytes; sent++) {
             sender.send(new Envelope(RECEIVER, 1 + sent % groups, entry));

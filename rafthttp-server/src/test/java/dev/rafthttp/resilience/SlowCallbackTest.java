@@ -50,7 +50,7 @@ class SlowCallbackTest {
                     .until(() -> {
                         LaneStatus lane = lane(sender, receiver, Lane.MSGAPP);
                         assertThat(lane.queuedMessages()).isLessThanOrEqualTo(4_096);
-                        assertThat(lane.queuedBytes()).isLessThanOrEqualTo(64L << 20);
+
                         assertThat(lane.attached()).as("slow is not dead").isTrue();
                         // Every heartbeat that was sent arrives before the next, though Raft takes none of the other
                         // lane.

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.internal.config.Timers;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.server.TransportInternals;
 import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +40,8 @@ class BuilderTest {
         TransportConfig config = build(builder -> builder);
 
         assertThat(config.serverVersion()).hasToString("3.6.0");
-        assertThat(config.limits()).isEqualTo(HeapLimits.OF_JVM);
+        assertThat(config.memory()).isSameAs(MemoryBudget.ofProcess());
+        assertThat(config.maxMessageBytes()).isEqualTo(Runtime.getRuntime().maxMemory() / 8);
         assertThat(config.timers())
                 .returns(ofMillis(1500), Timers::unreachableTimeout)
                 .returns(ofSeconds(5), Timers::streamTimeout)
@@ -51,7 +53,11 @@ class BuilderTest {
 
     @Test
     void shouldHaveTheDefaultsThatUnitTestsAssume() {
-        assertThat(TestConfig.of(MEMBER, CLUSTER).build()).isEqualTo(build(builder -> builder));
+        assertThat(TestConfig.of(MEMBER, CLUSTER).build())
+                .usingRecursiveComparison()
+                .ignoringFields("memory")
+                .withEqualsForFields(Object::equals, "access", "timers")
+                .isEqualTo(build(builder -> builder));
     }
 
     @Test
@@ -77,19 +83,19 @@ class BuilderTest {
     }
 
     @Test
-    void shouldGrowTheDefaultBudgetWhenTheMessageLimitNeedsIt() {
-        int bytes = (int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 3);
-
-        assertThat(build(builder -> builder.maxMessageBytes(bytes)).limits().receiveBytes())
-                .isGreaterThanOrEqualTo(2L * bytes);
+    void shouldDeriveMessageLimitFromMemoryBudget() {
+        assertThat(build(builder -> builder.maxMemoryBytes(4 << 20)).maxMessageBytes())
+                .isEqualTo(1 << 20);
     }
 
     @Test
-    void shouldShrinkTheDefaultLimitsWhenTheBudgetIsSmall() {
-        assertThat(build(builder -> builder.receiveBudget(new ReceiveBudget(4 << 20)))
-                        .limits())
-                .returns(2 << 20, HeapLimits::messageBytes)
-                .returns(1 << 20, HeapLimits::postBytes);
+    void shouldRejectMorePeersThanHeapSupports() {
+        JettyRaftTransport.Builder builder = JettyRaftTransport.builder(MEMBER, CLUSTER);
+        LongStream.range(2, Runtime.getRuntime().maxMemory() >> 19)
+                .forEach(id -> builder.peer(new MemberId(id), "http://a:1"));
+
+        assertThatThrownBy(() -> builder.build(new RecordingCallback()))
+                .hasMessageStartingWith("too many peers for a heap of");
     }
 
     static Stream<Arguments> errors() {
@@ -104,12 +110,12 @@ class BuilderTest {
                         b -> b.forwardProxy(URI.create("user:secret@proxy:3128")),
                         "forward proxy \"user:xxxxx@proxy:3128\" is not of the form"
                                 + " http://[user:password@]host:port: its scheme is not http"),
-                error(b -> b.maxMessageBytes(1023), "the message limit is 1023 bytes: expected 1024 to "),
-                error(b -> b.maxPostBytes(1L << 40), "the post limit is 1099511627776 bytes: expected 1024 to "),
-                error(b -> b.maxQueueBytes(0), "the queue limit is 0 bytes: expected 1024 to "),
+                error(b -> b.maxMessageBytes(1023), "message size limit must be at least 1024 bytes: 1023"),
+                error(b -> b.maxMessageBytes(1L << 40), "message size limit of 1099511627776 bytes exceeds the "),
+                error(b -> b.maxMemoryBytes(0), "memory budget must be between 1 MiB and half the heap"),
                 error(
-                        b -> b.maxPostBytes(2048).receiveBudget(new ReceiveBudget(4096)),
-                        "the post limit is 2048 bytes, but the receive budget allows only 1024"),
+                        b -> b.maxMessageBytes(2 << 20).maxMemoryBytes(4 << 20),
+                        "message size limit of 2097152 bytes exceeds the 1048576 bytes that a memory budget of 4 MiB supports"),
                 error(
                         b -> b.unreachableTimeout(Duration.ofDays(366)),
                         "the unreachable timeout is 8784h, but must be between 0.1s and 8760h"),

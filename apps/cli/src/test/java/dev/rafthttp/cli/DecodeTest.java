@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.fixture.StreamBodies;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.testkit.Checkout;
@@ -167,7 +167,7 @@ class DecodeTest {
         assertThat(errLines())
                 .singleElement()
                 .asString()
-                .contains("offset 0", "limit of " + HeapLimits.OF_JVM.messageBytes() + " bytes");
+                .contains("offset 0", "limit of " + MemoryBudget.ofProcess().maxMessageBytes() + " bytes");
     }
 
     @ParameterizedTest

@@ -100,7 +100,7 @@ public final class Relay implements Service {
                         proxies,
                         traffic,
                         run,
-                        options.transport().limits().messageBytes()),
+                        options.transport().maxMessageBytes()),
                 ServerVersion.DEFAULT,
                 new MembersApi(options.topology(), membership, id -> watcher.flatMap(cluster -> cluster.nameOf(id))),
                 UnaryOperator.identity(),

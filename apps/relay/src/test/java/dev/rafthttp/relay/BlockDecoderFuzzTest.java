@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.internal.codec.BlockDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
@@ -29,9 +29,6 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 public class BlockDecoderFuzzTest {
     /** 18 blocks of 4 bytes can make the decoder replace its buffer of 132 KiB, and each input is decoded twice. */
     private static final int ALLOCATED_PER_BYTE = 5_000;
-
-    /** Two buffers of a block, less their free bytes. */
-    private static final int BUDGET_BYTES = 256 << 10;
 
     private static final ZstdCompression ZSTD = new ZstdCompression();
 
@@ -59,7 +56,7 @@ public class BlockDecoderFuzzTest {
     }
 
     private static Outcome decode(boolean hasChecksums, List<byte[]> pieces, boolean pauses) {
-        MemoryBudget budget = new MemoryBudget(BUDGET_BYTES);
+        MemoryBudget budget = MemoryBudget.unlimited();
         Digest frames = new Digest(pauses);
         AtomicInteger mismatches = new AtomicInteger();
         String end;
@@ -70,14 +67,14 @@ public class BlockDecoderFuzzTest {
                 do {
                     frames.isPaused = false;
                     decoder.decode(in, frames);
-                } while (frames.isPaused || decoder.hasYielded());
+                } while (frames.isPaused);
                 assertThat(in.remaining()).isZero();
             }
             end = "at " + decoder.offset() + ", " + decoder.isAtFrameBoundary();
         } catch (CorruptFrameException | FrameTooLargeException documented) {
             end = documented.toString();
         }
-        assertThat(budget.bytes()).isZero();
+        assertThat(budget.usedBytes()).isZero();
         assertThat(ZSTD.nativeBytes()).isZero();
         return new Outcome(frames.bytes, frames.digest.getValue(), mismatches.get(), end);
     }
@@ -122,11 +119,6 @@ public class BlockDecoderFuzzTest {
 
         @Override
         public void linkHeartbeat() {}
-
-        @Override
-        public int dueBytes(int arriving) {
-            return 0;
-        }
 
         @Override
         public boolean isAtFrameBoundary() {

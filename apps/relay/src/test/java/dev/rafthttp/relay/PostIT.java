@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
@@ -267,7 +267,7 @@ class PostIT extends RelayFixture {
     @Test
     void shouldRespond413BeforeTheBodyWhenItIsAnnouncedAboveTheLimit() {
         try (RawConnection client = RawConnection.to(frontend)) {
-            client.send(headers("Content-Length: " + (HeapLimits.OF_JVM.postBytes() + 1)));
+            client.send(headers("Content-Length: " + (MemoryBudget.ofProcess().maxMessageBytes() + 1)));
             assertThat(client.headers()).startsWith("HTTP/1.1 413 ");
         }
     }
@@ -276,7 +276,7 @@ class PostIT extends RelayFixture {
     void shouldTakeTheLimitOfItsOptions() {
         URI other = Relays.freeUrl();
         RelayMember otherB = Relays.member(Relays.B, Relays.freeUrl(), Relays.freeUrl());
-        TransportSettings limits = TransportSettings.DEFAULT.with(builder -> builder.maxPostBytes(1 << 10));
+        TransportSettings limits = TransportSettings.DEFAULT.with(builder -> builder.maxMessageBytes(1 << 10));
         try (Relay limited = new Relay(Relays.options(limits, Relays.member(Relays.A, other, origin.url()), otherB))) {
             limited.start();
             try (RawConnection above = RawConnection.to(other)) {

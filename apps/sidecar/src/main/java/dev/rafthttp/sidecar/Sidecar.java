@@ -1,7 +1,6 @@
 package dev.rafthttp.sidecar;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.api.AdminApi;
 import dev.rafthttp.admin.api.Instruments;
@@ -11,6 +10,7 @@ import dev.rafthttp.admin.config.Service;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.state.Directories;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.BuilderInternals;
 import dev.rafthttp.sidecar.messages.CallbackPoster;
@@ -86,7 +86,6 @@ public final class Sidecar implements Service {
     public Sidecar(SidecarOptions options, UnaryOperator<Handler> around) {
         this.options = options;
         SidecarOptions.Cluster cluster = options.cluster();
-        HeapLimits limits = options.transport().limits();
 
         folders = new Directories("the sidecar of member " + options.member());
         instruments = Instruments.of(options.experiment(), Optional.of(options.member()));
@@ -109,7 +108,8 @@ public final class Sidecar implements Service {
         snapshotStore = new ReceivedSnapshots(files);
         SnapshotEvents progress = new SnapshotEvents(nodeEvents);
         transport = orReleased(() -> transport(node, progress, failures));
-        attachment = new NodeAttachment(transport, limits.queueBytes());
+        int maxMessageBytes = options.transport().maxMessageBytes();
+        attachment = new NodeAttachment(transport, MemoryBudget.ofProcess());
         suspension = new SuspensionDetector(System::nanoTime, () -> attachment.detach("the sidecar was suspended"));
         incoming = new Incoming(options.member(), instruments, transport, attachment, suspension);
         peers = orReleased(() -> new Peers(
@@ -121,8 +121,7 @@ public final class Sidecar implements Service {
                 removed,
                 cluster.peers(),
                 folders.lock(Directories.STATE_DIR, options.storage().stateDir())));
-        outgoing = new Outgoing(
-                options.member(), peers, transport, unsent, suspension, instruments, limits.receiveBytes());
+        outgoing = new Outgoing(options.member(), peers, transport, unsent, suspension, instruments, maxMessageBytes);
         link = options.callback()
                 .<NodeLink>map(to -> new CallbackPoster(to.url(), options.api().token(), to.trustedCa(), attachment))
                 .orElseGet(() -> new Readers(attachment));
@@ -133,18 +132,11 @@ public final class Sidecar implements Service {
                 files,
                 new SourceDirectory(options.snapshotSourceDir()),
                 ApiSettings.MAX_CONNECTIONS / 2,
-                limits.postBytes(),
+                maxMessageBytes,
                 threads.pool());
         drain = new Drain(transport, attachment, link, snapshots);
         NodeStatus status = new NodeStatus(
-                transport,
-                attachment,
-                link,
-                outgoing,
-                instruments,
-                cluster.names(),
-                limits.messageBytes(),
-                diagnosis -> failures.addTo(diagnosis, limits.queueBytes()));
+                transport, attachment, link, outgoing, instruments, cluster.names(), maxMessageBytes, failures::addTo);
         Handler endpoints = new Handler.Sequence(
                 new MessagesApi(outgoing, snapshots, link),
                 new PeersApi(peers, cluster.dialect()),

@@ -55,8 +55,7 @@ class InlineSnapshotsIT extends SidecarFixture {
     }
 
     private static SidecarOptions limited(SidecarOptions options) {
-        return Sidecars.with(
-                options, builder -> builder.maxMessageBytes(LIMIT_BYTES).maxPostBytes(LIMIT_BYTES));
+        return Sidecars.with(options, builder -> builder.maxMessageBytes(LIMIT_BYTES));
     }
 
     private BufferedReader startA() throws Exception {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
-import dev.rafthttp.HeapLimits;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
@@ -190,7 +190,7 @@ class PostedMessagesIT extends SidecarFixture {
                 Sidecars.message(1).toBuilder().setType(MessageType.MsgApp).build();
         byte[] start = append.toByteArray();
         byte[] corrupt = Arrays.copyOf(start, start.length + 1);
-        int oversized = HeapLimits.OF_JVM.messageBytes() + 1;
+        int oversized = MemoryBudget.ofProcess().maxMessageBytes() + 1;
         return Stream.of(
                 Arguments.of("malformed", corrupt, corrupt.length),
                 Arguments.of("too_large", start, oversized),

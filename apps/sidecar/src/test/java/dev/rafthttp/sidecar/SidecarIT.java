@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
 import dev.rafthttp.sidecar.fixture.Sidecars;
@@ -90,7 +90,7 @@ class SidecarIT extends SidecarFixture {
         assertThat(post(huge).statusCode()).isEqualTo(413);
         assertThat(post(huge).body())
                 .contains("2199023255552")
-                .contains(Integer.toString(HeapLimits.OF_JVM.messageBytes()));
+                .contains(Integer.toString(MemoryBudget.ofProcess().maxMessageBytes()));
         assertThat(post(new byte[] {0, 0, 0}).body()).contains("within the frame at offset 0");
         assertThat(post(new byte[1 << 20]).statusCode()).isEqualTo(400);
         assertThat(ask("POST", nodeA.resolve("/v1/messages"), "text/plain", frames(1, 1))
@@ -113,7 +113,7 @@ class SidecarIT extends SidecarFixture {
         start(Sidecars.with(
                 Sidecars.options(
                         Sidecars.B, peerB, Sidecars.A, peerA, nodeB, folder, Optional.empty(), Optional.empty()),
-                builder -> builder.maxMessageBytes(maxMessage).maxPostBytes(maxPost)));
+                builder -> builder.maxMessageBytes(maxMessage).maxMessageBytes(maxPost)));
         awaitStreams();
         DataInputStream in = read();
 

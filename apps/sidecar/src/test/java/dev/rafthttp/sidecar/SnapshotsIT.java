@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.rafthttp.HeapLimits;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecar.fixture.SidecarFixture;
@@ -532,7 +532,7 @@ class SnapshotsIT extends SidecarFixture {
         JsonObject huge = json(ask("POST", url, "application/octet-stream", new byte[] {1, 0, 0, 0, 0, 0, 0, 0}));
         assertThat(huge.get("error").getAsString())
                 .contains("72057594037927936")
-                .contains("exceeds the limit of " + HeapLimits.OF_JVM.messageBytes());
+                .contains("exceeds the limit of " + MemoryBudget.ofProcess().maxMessageBytes());
         assertThat(ask("PUT", url, "application/octet-stream", new byte[0]).statusCode())
                 .isEqualTo(405);
         assertThat(get(url.resolve("/v1/snapshots/../../secret")).statusCode()).isEqualTo(404);

@@ -2,11 +2,10 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.queue.FairQueue;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.queue.GroupDispatcher;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.Message;
@@ -58,12 +57,12 @@ final class MessageReader implements NodeFrameDecoder.Sink, GroupDispatcher.Hand
         this.separateSnapshots = separateSnapshots;
         this.outbox = outbox;
         this.isSessionLive = isSessionLive;
-        this.groups = new GroupDispatcher(newBacklog(), executor, this);
-        this.proposals = new GroupDispatcher(newBacklog(), executor, this);
+        this.groups = newDispatcher(executor);
+        this.proposals = newDispatcher(executor);
     }
 
-    private static FairQueue newBacklog() {
-        return new FairQueue(Outbox.MAX_MESSAGES, HeapLimits.OF_JVM.queueBytes(), System::nanoTime);
+    private GroupDispatcher newDispatcher(Executor executor) {
+        return new GroupDispatcher(MemoryBudget.ofProcess(), Outbox.MAX_MESSAGES, System::nanoTime, executor, this);
     }
 
     /** Delivers messages until the end of the stream or the end of the session. */

@@ -2,9 +2,9 @@ package dev.rafthttp.sidecarclient;
 
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.queue.FairQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.raftpb.MessageType;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
@@ -27,11 +27,8 @@ final class Outbox {
     /** The message limit per peer, group and lane. Matches the sidecar's per-peer limit. */
     static final int MAX_MESSAGES = 4096;
 
-    /** Enough for eight followers, each with the recommended 8 MiB in flight. One peer or group may use half. */
-    private static final long BULK_BYTES = 64L << 20;
-
-    /** Enough for one heartbeat to each of 100,000 replicas. */
-    private static final long URGENT_BYTES = 32L << 20;
+    /** Holds 8 MiB in flight for each of eight followers, or a round of heartbeats for 150,000 replicas. */
+    private static final long MAX_QUEUE_BYTES = 64L << 20;
 
     /** Large snapshots are bounded by count because they have no size limit. */
     private static final int MAX_LARGE_SNAPSHOTS = 64;
@@ -44,9 +41,9 @@ final class Outbox {
     private final Condition snapshotReady = lock.newCondition();
 
     // The fields below are guarded by the lock.
-    private final FairQueue urgent = new FairQueue(MAX_MESSAGES, URGENT_BYTES, System::nanoTime);
-    private final FairQueue bulk = new FairQueue(MAX_MESSAGES, BULK_BYTES, System::nanoTime);
-    private final FairQueue held = new FairQueue(MAX_MESSAGES, BULK_BYTES, System::nanoTime);
+    private final FairQueue urgent = new FairQueue(System::nanoTime);
+    private final FairQueue bulk = new FairQueue(System::nanoTime);
+    private final FairQueue held = new FairQueue(System::nanoTime);
     private final List<Envelope> largeSnapshots = new ArrayList<>();
     private final Set<Overflow> overflows = new LinkedHashSet<>();
     private final Set<MemberId> recipients = new HashSet<>();
@@ -96,21 +93,29 @@ final class Outbox {
     }
 
     private void enqueue(Envelope envelope) {
-        FairQueue queue = Lane.inGroup(envelope.message().getType()) == Lane.MSGAPP ? bulk : urgent;
-        List<Envelope> dropped = new ArrayList<>();
-        if (!(heldMembers.contains(envelope.peer()) ? held : queue).offer(envelope, dropped)) {
-            dropped.add(envelope);
+        FairQueue queue = heldMembers.contains(envelope.peer()) ? held : QueuedMessage.isBulk(envelope) ? bulk : urgent;
+        QueuedMessage message = new QueuedMessage(envelope);
+        List<QueuedMessage> dropped = List.of();
+        if (!queue.offer(message, MAX_MESSAGES)) {
+            dropped = List.of(message);
+        } else if (queue.bytes() > MAX_QUEUE_BYTES && queue.messages() > 1) {
+            // Dropping more than the excess amortizes the search over many messages.
+            dropped = queue.drop(Math.max(queue.bytes() - MAX_QUEUE_BYTES, MAX_QUEUE_BYTES / 16), 0);
         }
         batchReady.signal();
-        for (Envelope each : dropped) {
+        for (Envelope each : envelopes(dropped)) {
             dropLog.warn(
                     "send queue for peer {} is full ({} messages or {} MiB); dropping messages. Limit Raft's entries in"
                             + " flight (MaxInflightBytes) to 8 MiB per follower",
                     each.peer(),
                     MAX_MESSAGES,
-                    BULK_BYTES / 2 >> 20);
+                    MAX_QUEUE_BYTES >> 20);
             reportFull(each);
         }
+    }
+
+    private static List<Envelope> envelopes(List<QueuedMessage> messages) {
+        return messages.stream().map(QueuedMessage::envelope).toList();
     }
 
     private void enqueueLargeSnapshot(Envelope snapshot) {
@@ -154,7 +159,7 @@ final class Outbox {
         lock.lock();
         try {
             heldMembers = Set.copyOf(members);
-            held.drain().forEach(this::enqueue);
+            envelopes(held.drain()).forEach(this::enqueue);
             snapshotReady.signal();
         } finally {
             lock.unlock();
@@ -174,7 +179,8 @@ final class Outbox {
             Batch batch = new Batch(List.copyOf(overflows), new ArrayList<>());
             overflows.clear();
             for (long left = bytes; left > 0 && hasMessages(); ) {
-                Envelope next = Objects.requireNonNull((urgent.messages() > 0 ? urgent : bulk).poll());
+                Envelope next = Objects.requireNonNull((urgent.messages() > 0 ? urgent : bulk).poll())
+                        .envelope();
                 left -= NodeFrames.size(next);
                 batch.messages().add(next);
             }
@@ -215,7 +221,8 @@ final class Outbox {
         lock.lock();
         try {
             closed = true;
-            for (List<Envelope> queued : List.of(urgent.drain(), bulk.drain(), held.drain(), largeSnapshots)) {
+            for (List<Envelope> queued : List.of(
+                    envelopes(urgent.drain()), envelopes(bulk.drain()), envelopes(held.drain()), largeSnapshots)) {
                 queued.forEach(envelope -> reports.dropped(envelope, DropReason.UNREACHABLE));
             }
             recipients.forEach(reports::unreachable);

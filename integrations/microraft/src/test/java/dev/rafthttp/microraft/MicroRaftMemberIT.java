@@ -178,7 +178,7 @@ class MicroRaftMemberIT {
         for (int id : ids) {
             Store store = stores.computeIfAbsent(id, none -> new Store());
             MicroRaftMember.Builder builder = MicroRaftMember.builder(CLUSTER, endpoint(id), endpoints.subList(0, 3))
-                    .transport(transport -> transport.maxPostBytes(512 << 10))
+                    .transport(transport -> transport.maxMessageBytes(512 << 10))
                     .raft(raft -> raft.setConfig(CONFIG).setStore(store));
             store.restore().ifPresent(builder::restoredState);
             running.put(id, builder.build(new Stateless(), OperationCodec.strings()));

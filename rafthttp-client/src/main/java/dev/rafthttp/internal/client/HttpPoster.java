@@ -18,6 +18,7 @@ import java.util.function.Supplier;
 import org.eclipse.jetty.client.BufferingResponseListener;
 import org.eclipse.jetty.client.ByteBufferRequestContent;
 import org.eclipse.jetty.client.HttpClient;
+import org.eclipse.jetty.client.Request;
 import org.eclipse.jetty.client.Response;
 import org.eclipse.jetty.client.Result;
 import org.eclipse.jetty.http.HttpStatus;
@@ -52,7 +53,9 @@ final class HttpPoster implements Poster {
             return;
         }
         List<ByteBuffer> body = List.of(Buffers.split(ByteBuffer.wrap(message.toByteArray())));
-        headers.preparePost(http.newRequest(base), peer)
+        Request post = http.newRequest(base);
+        outcome.abortable(post::abort);
+        headers.preparePost(post, peer)
                 .path(Protocol.PIPELINE_PATH)
                 .headers(fields -> {
                     if (peer.dialect() == Dialect.PUSH) {

@@ -16,6 +16,7 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.Selectors;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.relay.StreamControl;
@@ -255,7 +256,10 @@ public class PeerManager implements RaftTransport, StreamControl {
     @Override
     public TransportStatus status() {
         List<PeerStatus> statuses = peers.all().stream().map(Peer::status).toList();
-        return new TransportStatus(config.memberId(), config.clusterId(), statuses, runtime.removal());
+        MemoryBudget budget = config.memory();
+        var memory = new TransportStatus.Memory(
+                budget.usedBytes(), budget.maxBytes(), config.maxMessageBytes(), budget.pressure());
+        return new TransportStatus(config.memberId(), config.clusterId(), statuses, memory, runtime.removal());
     }
 
     /** Implements {@code JettyRaftTransport.threads} for the outbound half. */

@@ -367,7 +367,7 @@ public final class PeerTable implements PeerRegistry {
             introduced.remove(id);
         }
         remote.close();
-        environment.received().forget(id);
+        environment.memory().requests().forget(id);
         LOG.info("removed idle remote {}", id);
     }
 

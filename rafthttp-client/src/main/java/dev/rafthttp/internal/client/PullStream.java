@@ -225,12 +225,6 @@ final class PullStream implements DialledStream, InboundStream, ContentReader.Si
     }
 
     @Override
-    public int dueBytes(int arriving) {
-        StreamReceiver receiver = accepted;
-        return receiver == null ? 0 : receiver.dueBytes(arriving);
-    }
-
-    @Override
     public void end() {
         whole = true;
         StreamReceiver receiver = accepted;

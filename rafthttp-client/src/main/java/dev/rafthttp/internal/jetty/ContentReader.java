@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
  * a copy. An idle body holds no buffer.
  *
  * <p>A body that never pauses would hold the selector's thread, which other connections need. After {@link #TURN_BYTES}
- * in a row a thread of the executor therefore continues, until there is nothing to read. It also takes the last bytes
- * of a larger message, with which all of it is parsed.
+ * in a row a thread of the executor therefore continues, until there is nothing to read. So it does after every pause.
  *
  * <p>One thread at a time reads. Any thread may call {@link #resume}.
  */
@@ -64,11 +63,6 @@ public final class ContentReader {
          * @throws Exception to end the reading; {@link #failed} is then called with the exception
          */
         boolean bytes(ByteBuffer arrived) throws Exception;
-
-        /** How many bytes of earlier calls it would parse if it got so many now. */
-        default int dueBytes(int arriving) {
-            return 0;
-        }
 
         /** The body is complete. The last call, unless it throws. */
         void end();
@@ -152,9 +146,7 @@ public final class ContentReader {
                     fail(chunk.getFailure());
                     return;
                 }
-                if (sink.dueBytes(chunk.remaining()) > turnBytes) {
-                    break;
-                }
+
                 if (turnBytes > TURN_BYTES) {
                     // Not on the selector's thread, for which other connections wait.
                     yielder.before(chunk.remaining());
@@ -163,6 +155,10 @@ public final class ContentReader {
                 if (!sink.bytes(chunk.getByteBuffer())) {
                     if (isParked()) {
                         return;
+                    }
+                    if (turnBytes == TURN_BYTES) {
+                        // Resumed during the call. A resumed body never continues on the selector's thread.
+                        break;
                     }
                 } else {
                     left = null;

@@ -2,7 +2,6 @@ package dev.rafthttp.internal.jetty;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.TransportStatus.Removal;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.relay.StreamCoupler;
@@ -10,6 +9,7 @@ import dev.rafthttp.internal.tls.TlsFilesException;
 import dev.rafthttp.internal.tls.TlsReloader;
 import dev.rafthttp.internal.util.CloseDeadline;
 import dev.rafthttp.internal.util.EventLoopThread;
+import dev.rafthttp.internal.util.LogText;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.spi.TransportListener;
 import dev.rafthttp.tls.PeerTls;
@@ -56,16 +56,11 @@ public final class TransportRuntime implements AutoCloseable {
      * Makes a runtime; no thread runs before {@link #start}, except for reports.
      *
      * @param coupler told of every stream; {@link StreamCoupler#NONE} unless the transport is a relay's
-     * @param received the limit of memory for everything that is being received
      * @throws IllegalArgumentException if the files of peer TLS cannot be used
      * @throws IllegalStateException if the version of Jetty is not supported
      */
     public TransportRuntime(
-            TransportConfig config,
-            RaftCallback callback,
-            List<TransportListener> listeners,
-            StreamCoupler coupler,
-            MemoryBudget received) {
+            TransportConfig config, RaftCallback callback, List<TransportListener> listeners, StreamCoupler coupler) {
         JettyVersion.check(Jetty.VERSION);
         this.config = config;
         String name = name();
@@ -76,8 +71,7 @@ public final class TransportRuntime implements AutoCloseable {
                 config.scheduler().map(SystemScheduler::new).orElseGet(() -> new SystemScheduler(name + "-scheduler"));
         executor = new TransportThreads(threads, name + "-late", ownThreads);
         tls = config.tls().map(this::reloader);
-        environment =
-                new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, coupler, received);
+        environment = new PeerEnvironment(config, callback, scheduler, executor, new Random(), listeners, coupler);
     }
 
     private String name() {
@@ -153,14 +147,10 @@ public final class TransportRuntime implements AutoCloseable {
         }
         tls.ifPresent(TlsReloader::start);
         LOG.info(
-                "limits of member {}, configured or derived from the heap of {} bytes: {} bytes per message,"
-                        + " {} per post, {} per queue of a lane, {} for all that is being received",
+                "member {} accepts messages of up to {}; the memory budget is {}",
                 config.memberId(),
-                Runtime.getRuntime().maxMemory(),
-                config.limits().messageBytes(),
-                config.limits().postBytes(),
-                config.limits().queueBytes(),
-                environment.received().maxBytes());
+                LogText.size(config.maxMessageBytes()),
+                LogText.size(config.memory().maxBytes()));
     }
 
     /**

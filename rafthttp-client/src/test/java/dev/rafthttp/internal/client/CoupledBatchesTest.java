@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import dev.rafthttp.Direction;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -24,8 +23,8 @@ import org.junit.jupiter.api.Test;
 class CoupledBatchesTest {
     private final RecordingCoupler coupler = new RecordingCoupler();
     private final ScriptedPeer peer;
-    private final TransportRuntime runtime = new TransportRuntime(
-            Transports.config().build(), new RecordingCallback(), List.of(), coupler, MemoryBudget.unlimited());
+    private final TransportRuntime runtime =
+            new TransportRuntime(Transports.config().build(), new RecordingCallback(), List.of(), coupler);
     private final PeerManager manager = new PeerManager(runtime);
 
     CoupledBatchesTest() throws IOException {

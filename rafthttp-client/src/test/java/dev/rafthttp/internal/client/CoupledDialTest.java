@@ -16,7 +16,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -36,8 +35,7 @@ class CoupledDialTest {
     private final RecordingCoupler coupler = new RecordingCoupler();
     private final RecordingCallback raft = new RecordingCallback();
     private final ScriptedPeer peer;
-    private final TransportRuntime runtime =
-            new TransportRuntime(pullConfig().build(), raft, List.of(), coupler, MemoryBudget.unlimited());
+    private final TransportRuntime runtime = new TransportRuntime(pullConfig().build(), raft, List.of(), coupler);
     private final PeerManager manager = new PeerManager(runtime);
 
     CoupledDialTest() throws IOException {

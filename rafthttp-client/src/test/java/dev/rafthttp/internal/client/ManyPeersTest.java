@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import java.time.Duration;
@@ -21,7 +20,7 @@ class ManyPeersTest {
 
     private final RecordingCallback raft = new RecordingCallback();
     private final TransportRuntime runtime =
-            new TransportRuntime(config().build(), raft, List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+            new TransportRuntime(config().build(), raft, List.of(), StreamCoupler.NONE);
     private final QueuedThreadPool pool = (QueuedThreadPool) runtime.threads();
     private final PeerManager manager = new PeerManager(runtime);
 

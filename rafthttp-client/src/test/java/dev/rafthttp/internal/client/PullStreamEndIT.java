@@ -90,7 +90,7 @@ class PullStreamEndIT {
         peer.awaitResponse(lane);
 
         await().until(silent::isClosed);
-        assertThat(outages.warnings()).isNotEmpty().allMatch(line -> line.matches(".*peer b2.*(no byte|silent) for.*"));
+        assertThat(outages.warnings()).isNotEmpty().allMatch(line -> line.matches(".*peer b2.*(no data|silent) for.*"));
     }
 
     @Test

@@ -3,7 +3,6 @@ package dev.rafthttp.internal.client;
 import dev.rafthttp.Lane;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.raftpb.Message;
@@ -45,12 +44,8 @@ final class ScriptedStream {
         this.in = in;
         this.out = out;
         this.decoder = lane == Lane.MSGAPP
-                ? new MsgAppV2Decoder(
-                        Transports.REMOTE.value(),
-                        Transports.LOCAL.value(),
-                        FrameLimits.DEFAULT,
-                        MemoryBudget.unlimited())
-                : new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+                ? new MsgAppV2Decoder(Transports.REMOTE.value(), Transports.LOCAL.value(), FrameLimits.DEFAULT)
+                : new MessageDecoder(FrameLimits.DEFAULT);
     }
 
     /** Accepts, and reads to the end. */

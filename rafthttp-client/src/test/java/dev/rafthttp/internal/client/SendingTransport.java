@@ -1,8 +1,6 @@
 package dev.rafthttp.internal.client;
 
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.relay.StreamCoupler;
@@ -18,12 +16,7 @@ final class SendingTransport extends PeerManager {
     }
 
     SendingTransport(TransportConfig config, RaftCallback callback, TransportListener listener) {
-        this(new TransportRuntime(
-                config,
-                callback,
-                List.of(listener),
-                StreamCoupler.NONE,
-                new MemoryBudget(HeapLimits.OF_JVM.receiveBytes())));
+        this(new TransportRuntime(config, callback, List.of(listener), StreamCoupler.NONE));
     }
 
     private SendingTransport(TransportRuntime runtime) {

@@ -25,7 +25,6 @@ import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.ClusterMismatchException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.IncompatibleVersionException;
@@ -170,8 +169,7 @@ class SnapshotSenderIT {
             }
         };
         TestSnapshotData snapshotData = TestSnapshotData.of(10);
-        try (TransportRuntime runtime =
-                new TransportRuntime(config().build(), reports, List.of(), coupler, MemoryBudget.unlimited())) {
+        try (TransportRuntime runtime = new TransportRuntime(config().build(), reports, List.of(), coupler)) {
             runtime.start();
             manager = new PeerManager(runtime);
             manager.addPeer(REMOTE, List.of(peer.url()));

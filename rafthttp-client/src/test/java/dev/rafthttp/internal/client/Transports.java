@@ -11,7 +11,6 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.relay.StreamCoupler;
@@ -62,8 +61,7 @@ final class Transports {
 
     /** A runtime that is not started. */
     static TransportRuntime runtime(TransportConfig config) {
-        return new TransportRuntime(
-                config, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+        return new TransportRuntime(config, new RecordingCallback(), List.of(), StreamCoupler.NONE);
     }
 
     static PeerStatus peer(RaftTransport transport) {

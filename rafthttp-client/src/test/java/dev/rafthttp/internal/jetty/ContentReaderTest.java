@@ -75,7 +75,7 @@ class ContentReaderTest {
         private final List<Integer> pieces = new ArrayList<>();
         private final List<Throwable> failures = new ArrayList<>();
         private int ends;
-        private int due;
+
         private volatile boolean isFull;
         private Runnable whileTaking = () -> {};
 
@@ -88,11 +88,6 @@ class ContentReaderTest {
             pieces.add(bytes.remaining());
             bytes.position(bytes.limit());
             return true;
-        }
-
-        @Override
-        public int dueBytes(int arriving) {
-            return due;
         }
 
         @Override
@@ -187,13 +182,16 @@ class ContentReaderTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldLeaveTheSelectorWhenOneByteCompletesALargeMessage(boolean isResponse) {
-        (isResponse ? ContentReader.ofResponse(source, pool, taken) : reader).start();
-        taken.due = ContentReader.TURN_BYTES + 1;
+    void shouldContinueOnExecutorWhenSinkYields(boolean isResponse) {
+        ContentReader yielding = isResponse ? ContentReader.ofResponse(source, pool, taken) : reader;
+        yielding.start();
+        taken.isFull = true;
+        taken.whileTaking = yielding::resume;
         source.add(1, false);
 
         source.arrive();
-        assertThat(taken.pieces).isEmpty();
+        taken.isFull = false;
+        taken.whileTaking = () -> {};
         pool.runNext();
 
         assertThat(taken.pieces).containsExactly(1);
@@ -233,24 +231,6 @@ class ContentReaderTest {
         assertThat(taken.pieces).containsExactly(10, 20);
         assertThat(taken.ends).isEqualTo(1);
         assertThat(source.held).hasValue(0);
-    }
-
-    @Test
-    void shouldGoOnAtOnceWhenItIsResumedWhileTheSinkRefuses() {
-        taken.isFull = true;
-        taken.whileTaking = () -> {
-            taken.whileTaking = () -> {
-                taken.isFull = false;
-            };
-            reader.resume();
-        };
-        reader.start();
-        source.add(10, false);
-
-        source.arrive();
-
-        assertThat(taken.pieces).containsExactly(10);
-        assertThat(pool.pending()).isZero();
     }
 
     @Test

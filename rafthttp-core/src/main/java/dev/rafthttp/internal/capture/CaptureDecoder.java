@@ -9,11 +9,11 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.GroupDecoder;
 import dev.rafthttp.internal.codec.GroupFrames;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -80,8 +80,8 @@ public final class CaptureDecoder implements AutoCloseable {
             Optional<Compression> compression,
             Listener listener) {
         AbstractFrameDecoder plain = type == StreamType.MSGAPP
-                ? new MsgAppV2Decoder(to, from, FrameLimits.DEFAULT, MemoryBudget.unlimited())
-                : new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+                ? new MsgAppV2Decoder(to, from, FrameLimits.DEFAULT)
+                : new MessageDecoder(FrameLimits.DEFAULT);
         FrameDecoder frames = extensions.contains(Protocol.GROUPS)
                 ? new GroupDecoder(plain, ANY_SENDER, GroupFrames.MAX_SLOTS)
                 : plain;
@@ -94,7 +94,7 @@ public final class CaptureDecoder implements AutoCloseable {
 
     /** A decoder for the body of {@code POST /raft/snapshot}: a MsgSnap, followed by the snapshot data. */
     public static CaptureDecoder ofSnapshot(Listener listener) {
-        FrameDecoder frames = new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        FrameDecoder frames = new MessageDecoder(FrameLimits.DEFAULT);
         return new CaptureDecoder(frames, frames, true, listener);
     }
 
@@ -106,9 +106,7 @@ public final class CaptureDecoder implements AutoCloseable {
      */
     public void decode(ByteBuffer bytes) {
         if (!isInSnapshotData()) {
-            do {
-                body.decode(bytes, sink);
-            } while (body.hasYielded());
+            body.decode(bytes, sink);
         }
         if (isInSnapshotData()) {
             snapshotBytes += bytes.remaining();

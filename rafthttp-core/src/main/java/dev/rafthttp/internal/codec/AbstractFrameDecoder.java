@@ -7,6 +7,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.memory.DecoderMemory;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
@@ -35,15 +36,14 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
 
     private static final VarHandle U64 = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /**
-     * A message up to this size is not estimated before it is decoded: it always becomes less than
-     * {@link MemoryBudget#FREE_BYTES}.
-     */
-    private static final int HARMLESS_BYTES = 256;
+    /** Up to this length, a message cannot grow beyond the free memory of a stream, so it is not scanned. */
+    private static final int HARMLESS_BYTES = 128;
+
+    /** Parsing a longer body takes too long for an event loop. */
+    private static final int LONG_BODY_BYTES = 128 << 10;
 
     private final int maxFrameBytes;
     private final long maxDecodedBytes;
-    private final MemoryBudget.Charge charge;
 
     /** The memory that the decoded part of the current frame takes. */
     private long decodedBytes;
@@ -58,7 +58,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     private long partial;
     private int collected;
     private byte[] body = NONE;
-    private int missingOfBody;
+
     private int largestBody = FIRST_BYTES;
 
     // The input of the current call. Empty between calls, so that the caller's buffer can be reused or collected.
@@ -67,10 +67,9 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     private int at;
     private int end;
 
-    AbstractFrameDecoder(FrameLimits limits, MemoryBudget budget) {
+    AbstractFrameDecoder(FrameLimits limits) {
         this.maxFrameBytes = limits.maxFrameBytes();
         this.maxDecodedBytes = limits.maxDecodedBytes();
-        this.charge = budget.open();
     }
 
     @Override
@@ -80,10 +79,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
 
     /** @param groups takes the steps instead, on a stream with groups */
     final void decode(ByteBuffer input, FrameSink out, @Nullable GroupDecoder groups) {
-        if (collected == 0 && isAtFrameBoundary()) {
-            // The caller reads on only when Raft has the last message.
-            charge.release();
-        }
+
         in = input;
         start = input.position();
         at = start;
@@ -111,11 +107,6 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     @Override
     public final long offset() {
         return offset + at - start;
-    }
-
-    @Override
-    public final int dueBytes(int arriving) {
-        return missingOfBody > 0 && arriving >= missingOfBody ? collected : 0;
     }
 
     /** Whether only a part of the current atom has arrived. */
@@ -178,12 +169,14 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
      * Reads the next body directly from the input, if it is an ordinary entry. Otherwise reads nothing and returns
      * null.
      */
-    final @Nullable Entry entryInPlace(int length, EntryReader reader) {
+    final @Nullable Entry entryInPlace(int length, EntryReader reader, FrameSink out) {
         if (collected > 0 || remaining() < length) {
             return null;
         }
-        Entry entry = reader.read(in, at, length);
+        long total = decodedBytes + MessageSize.ENTRY_BYTES + MessageSize.DATA_BYTES + length;
+        Entry entry = reserve(total, out) ? reader.read(in, at, length) : null;
         if (entry != null) {
+            decodedBytes = total;
             at += length;
         }
         return entry;
@@ -193,24 +186,26 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
      * Merges the next body into a builder, if all of it has arrived.
      *
      * @param isPart whether the frame has more bodies than this one
-     * @return false if the input ends within the body
+     * @return false if the input ends within the body, or the sink denies the memory or the time to parse it
      * @throws CorruptFrameException if the body is not such a message
      */
-    final boolean merge(int length, com.google.protobuf.Message.Builder builder, boolean isPart) {
-        collect(length);
-        if (collected < length) {
+    final boolean merge(int length, com.google.protobuf.Message.Builder builder, boolean isPart, FrameSink out) {
+        if (!collect(length, out) || (length > LONG_BODY_BYTES && !out.allowLongStep())) {
             return false;
         }
-        byte[] whole = body;
+        // Protobuf aliases only bytes that it knows to be immutable.
+        ByteString encoded = UnsafeByteOperations.unsafeWrap(body, 0, length);
+        if (isPart || length > HARMLESS_BYTES) {
+            long total = MessageSize.heapBytesToParse(
+                    builder.getDescriptorForType(), encoded, decodedBytes, maxDecodedBytes);
+            if (!reserve(total, out)) {
+                return false;
+            }
+            decodedBytes = total;
+        }
         body = NONE;
         collected = 0;
         largestBody = Math.max(largestBody, length);
-        // Protobuf makes aliases only of bytes that cannot change, so it has to be told that these do not.
-        ByteString encoded = UnsafeByteOperations.unsafeWrap(whole, 0, length);
-        if (isPart || length > HARMLESS_BYTES) {
-            decodedBytes = DecodedSize.of(builder.getDescriptorForType(), encoded, decodedBytes, maxDecodedBytes);
-            charge.cover(decodedBytes);
-        }
         CodedInputStream coded = encoded.newCodedInput();
         coded.enableAliasing(true);
         try {
@@ -224,57 +219,43 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         return true;
     }
 
-    private void collect(int length) {
+    /** Returns whether the body is complete. */
+    private boolean collect(int length, FrameSink out) {
         int available = Math.min(remaining(), length - collected);
         int needed = collected + available;
         if (needed > body.length) {
             int capacity = (int) Math.min(length, Math.max(largestBody, 2L * needed));
-            charge.cover(decodedBytes + capacity);
+            if (!reserve(decodedBytes + capacity, out)) {
+                return false;
+            }
             body = Arrays.copyOf(body, capacity);
         }
         in.get(at, body, collected, available);
         at += available;
         collected = needed;
-        missingOfBody = length - needed;
+        return collected == length;
     }
 
-    /**
-     * Counts the memory that a part of the frame is about to take.
-     *
-     * @throws FrameTooLargeException if the frame would then be above its limit
-     * @throws dev.rafthttp.internal.error.MemoryLimitException if everything that is being received would then be above its limit
-     */
-    final void becomes(long bytes) {
-        decodedBytes += bytes;
-        if (decodedBytes > MemoryBudget.FREE_BYTES) {
-            if (decodedBytes > maxDecodedBytes) {
-                throw new FrameTooLargeException("decoded, the frame that has reached offset " + offset()
-                        + " would take more than the limit of " + maxDecodedBytes + " bytes");
-            }
-            charge.cover(decodedBytes);
-        }
-    }
-
-    /** Gives a message to the sink. The message's memory is charged until the sink has taken it. */
-    final boolean give(Message whole, int encodedBytes, FrameSink out) {
-        decodedBytes = 0;
-        if (out.message(whole, encodedBytes)) {
-            charge.release();
+    private boolean reserve(long totalBytes, FrameSink out) {
+        if (totalBytes <= DecoderMemory.FREE_BYTES) {
             return true;
         }
-        return false;
+        if (totalBytes > maxDecodedBytes) {
+            throw new FrameTooLargeException(
+                    "decoded frame at offset " + offset() + " would exceed the limit of " + maxDecodedBytes + " bytes");
+        }
+        return out.reserve(totalBytes);
     }
 
-    /** Tells the sink that the frame was a link heartbeat. Its memory is free again. */
+    /** Passes a complete message to the sink, and returns whether to continue. */
+    final boolean give(Message whole, int encodedBytes, FrameSink out) {
+        decodedBytes = 0;
+        return out.message(whole, encodedBytes);
+    }
+
     final void giveLinkHeartbeat(FrameSink out) {
         decodedBytes = 0;
-        charge.release();
         out.linkHeartbeat();
-    }
-
-    @Override
-    public final void close() {
-        charge.close();
     }
 
     /**

@@ -6,6 +6,7 @@ import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a stream of blocks, and gives the frames in them to another decoder. No byte of a block is decompressed or decoded before its
- * checksum is verified. Its buffers are charged before they exist, and no block can yield more than its kind allows.
+ * checksum is verified. No block can yield more than its kind allows.
  *
  * <p>Belongs to the thread that reads the stream, except for {@link #close}.
  */
@@ -27,10 +28,9 @@ public final class BlockDecoder implements FrameDecoder {
     private final FrameDecoder frames;
     private final @Nullable CRC32C checksum;
     private final Runnable mismatch;
-    private final MemoryBudget.Charge payloadCharge;
-    private final MemoryBudget.Charge outputCharge;
-    private final ReusedBuffer payloads;
-    private final ReusedBuffer outputs;
+
+    private final BlockBuffer payloads;
+    private final BlockBuffer outputs;
     private final ByteBuffer header = ByteBuffer.allocate(BlockHeader.BYTES);
     private final Pausing sink = new Pausing();
 
@@ -51,10 +51,8 @@ public final class BlockDecoder implements FrameDecoder {
     private long offset;
     private long blockOffset;
 
-    /** The bytes that have been decompressed since {@link #hasYielded} was true. */
-    private int sinceYield;
-
-    private boolean hasYielded;
+    /** The bytes that the current call has decompressed. */
+    private int decompressedBytes;
 
     /**
      * @param frames is closed with this decoder
@@ -69,65 +67,36 @@ public final class BlockDecoder implements FrameDecoder {
         this.frames = frames;
         this.mismatch = mismatch;
         checksum = hasChecksums ? new CRC32C() : null;
-        payloadCharge = budget.open();
-        outputCharge = budget.open();
-        payloads = charged(payloadCharge);
-        outputs = charged(outputCharge);
+        payloads = new BlockBuffer(budget);
+        outputs = new BlockBuffer(budget);
         decompressor = compression.map(Compression::newDecompressor).orElse(null);
-    }
-
-    private static ReusedBuffer charged(MemoryBudget.Charge charge) {
-        return new ReusedBuffer(bytes -> {
-            charge.release();
-            charge.cover(bytes);
-        });
     }
 
     @Override
     public void decode(ByteBuffer in, FrameSink out) {
         sink.next = out;
-        boolean wasPaused = sink.isPaused;
-        sink.isPaused = false;
-        if (wasPaused && !verified.hasRemaining()) {
-            // Raft has taken the last message, whose memory this gives back. A frame may also have more messages.
-            frames.decode(verified, sink);
+        decompressedBytes = 0;
+        if (sink.isPaused) {
+            sink.isPaused = false;
+            decodeVerified();
         }
-        // The caller has moved to a thread that may take long, if it had to.
-        boolean mayTakeLong = hasYielded;
-        hasYielded = false;
-        while (!sink.isPaused && (verified.hasRemaining() || collect(in))) {
-            if (!mayTakeLong && takesLong()) {
-                hasYielded = true;
-                sinceYield = 0;
+        while (!sink.isPaused && collect(in)) {
+            boolean isLong = kind == Kind.COMPRESSED_LARGE || decompressedBytes > BlockHeader.MAX_FRAME_BYTES;
+            if (isLong && !out.allowLongStep()) {
                 return;
             }
-            mayTakeLong = false;
-            if (!verified.hasRemaining()) {
-                open();
-            }
-            frames.decode(verified, sink);
+            open();
+            decodeVerified();
         }
     }
 
-    /** Whether the next step decompresses much, or may complete a large message. */
-    private boolean takesLong() {
-        if (verified.hasRemaining()) {
-            return false;
+    private void decodeVerified() {
+        frames.decode(verified, sink);
+        if (!verified.hasRemaining()) {
+            verified = NONE;
+            payloads.release();
+            outputs.release();
         }
-        int mostFrameBytes = kind == Kind.PLAIN ? payload.limit() : BlockHeader.SMALL_FRAME_BYTES;
-        return kind == Kind.COMPRESSED_LARGE
-                || sinceYield > BlockHeader.MAX_FRAME_BYTES
-                || frames.dueBytes(mostFrameBytes) > BlockHeader.MAX_FRAME_BYTES;
-    }
-
-    @Override
-    public boolean hasYielded() {
-        return hasYielded;
-    }
-
-    @Override
-    public int dueBytes(int arriving) {
-        return hasYielded ? Integer.MAX_VALUE : 0;
     }
 
     /** Returns whether a whole block has arrived. */
@@ -163,7 +132,7 @@ public final class BlockDecoder implements FrameDecoder {
         if (length == 0 || length > named.maxPayloadBytes) {
             throw corrupt("a block of " + length + " bytes: expected 1 to " + named.maxPayloadBytes);
         }
-        payload = payloads.take(length + (checksum == null ? 0 : BlockHeader.CHECKSUM_BYTES));
+        payload = payloads.acquire(length + (checksum == null ? 0 : BlockHeader.CHECKSUM_BYTES));
         kind = named;
     }
 
@@ -192,7 +161,7 @@ public final class BlockDecoder implements FrameDecoder {
             throw corrupt("a compressed block, but the stream has no compression");
         }
         // One byte more shows that the limit is exceeded.
-        ByteBuffer output = outputs.take(limit + 1);
+        ByteBuffer output = outputs.acquire(limit + 1);
         try {
             decompressor.decompress(payload, output);
         } catch (IOException e) {
@@ -202,7 +171,7 @@ public final class BlockDecoder implements FrameDecoder {
             throw new FrameTooLargeException("the block at offset " + blockOffset
                     + " decompresses to more than the limit of " + limit + " bytes");
         }
-        sinceYield += output.position();
+        decompressedBytes += output.position();
         return output.flip();
     }
 
@@ -229,8 +198,8 @@ public final class BlockDecoder implements FrameDecoder {
     @Override
     public synchronized void close() {
         frames.close();
-        payloadCharge.close();
-        outputCharge.close();
+        payloads.close();
+        outputs.close();
         if (decompressor != null && !closed) {
             decompressor.close();
         }
@@ -257,6 +226,18 @@ public final class BlockDecoder implements FrameDecoder {
         @Override
         public void linkHeartbeat() {
             Objects.requireNonNull(next).linkHeartbeat();
+        }
+
+        @Override
+        public boolean reserve(long totalBytes) {
+            isPaused = !Objects.requireNonNull(next).reserve(totalBytes);
+            return !isPaused;
+        }
+
+        @Override
+        public boolean allowLongStep() {
+            isPaused = !Objects.requireNonNull(next).allowLongStep();
+            return !isPaused;
         }
     }
 }

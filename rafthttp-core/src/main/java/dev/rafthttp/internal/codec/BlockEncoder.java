@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.internal.codec.BlockHeader.Kind;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 public final class BlockEncoder implements AutoCloseable {
     private final @Nullable CRC32C checksum;
     private final Compression.@Nullable Compressor compressor;
-    private final ReusedBuffer buffer = new ReusedBuffer(bytes -> {});
+    private final BlockBuffer buffer;
 
-    public BlockEncoder(boolean hasChecksums, Optional<Compression> compression) {
+    public BlockEncoder(boolean hasChecksums, Optional<Compression> compression, MemoryBudget budget) {
+        buffer = new BlockBuffer(budget);
         checksum = hasChecksums ? new CRC32C() : null;
         compressor = compression.map(Compression::newCompressor).orElse(null);
     }
@@ -37,7 +39,7 @@ public final class BlockEncoder implements AutoCloseable {
      */
     public ByteBuffer encode(ByteBuffer frames, boolean compresses) throws IOException {
         int bytes = frames.remaining();
-        ByteBuffer block = buffer.take(
+        ByteBuffer block = buffer.acquire(
                         BlockHeader.BYTES + Compression.maxCompressedBytes(bytes) + BlockHeader.CHECKSUM_BYTES)
                 .position(BlockHeader.BYTES);
         Kind kind = Kind.PLAIN;
@@ -54,6 +56,16 @@ public final class BlockEncoder implements AutoCloseable {
             block.putInt((int) checksum.getValue());
         }
         return block.flip();
+    }
+
+    /** Recycles the last block, after it has been written successfully. */
+    public void written() {
+        buffer.release();
+    }
+
+    /** Releases the memory charge. Unlike {@link #close}, this may be called by any thread at any time. */
+    public void abandon() {
+        buffer.close();
     }
 
     /** Frees the compressor. Call once. */

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.rafthttp.internal.memory.ArrayPool;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
@@ -21,21 +22,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects encoded frames, as a batch, until they are written. Small data is copied into arrays, which are used again
- * for every batch. Large entry data is taken by reference, so that it is not copied on its way to the socket.
+ * Collects a batch of encoded frames until it is written. Small data is copied into pooled arrays, and large data is
+ * referenced. Not thread-safe.
  *
- * <p>Belongs to the thread that writes the stream. The thread encodes frames until the buffer {@link #isFull}, then
- * takes pieces with {@link #next} and writes them until there are none left, and then calls {@link #clear}.
+ * <p>The writer encodes frames, writes the pieces from {@link #next} until there are none, and calls {@link #clear}.
  */
 public final class FrameBuffer {
     /** The size of an array. Jetty's pool keeps no larger buffers, so one write should not carry more. */
     static final int ARRAY_BYTES = 64 << 10;
 
-    /**
-     * The batch counts as full when this much of the array is free, so that its last frame rarely needs a second array
-     * and write.
-     */
-    private static final int SPARE_BYTES = 4 << 10;
+    /** The size at which a batch should be written. It leaves room, so that the last frame rarely needs another write. */
+    public static final int BATCH_BYTES = ARRAY_BYTES - (4 << 10);
 
     /**
      * Data of this size or more is taken by reference. A reference costs two more writes: one for the data, and one for
@@ -50,15 +47,10 @@ public final class FrameBuffer {
      */
     static final int PIECE_BYTES = 128 << 10;
 
-    /** Arrays that are always kept for the next batch. */
-    private static final int KEPT_ARRAYS = 2;
+    /** Enough for two batches of 1 MiB in small entries. */
+    private static final ArrayPool<Page> POOL = new ArrayPool<>(40, Page::new);
 
-    /**
-     * The most arrays that are kept after a batch that needed them. After a batch of many middle-sized entries, the
-     * next batch is likely to need as many. They are released after the next small batch, which at the latest is a link
-     * heartbeat.
-     */
-    static final int MOST_KEPT_ARRAYS = 16;
+    private static final byte[] NO_ARRAY = {};
 
     /**
      * The most views of one array that are kept. A batch of large data needs one view for the bytes before each data.
@@ -82,13 +74,14 @@ public final class FrameBuffer {
     private static final VarHandle U64 = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final List<Page> pages = new ArrayList<>();
-    private int pagesUsed;
 
     // The page that is being filled, its array, the end of what was put, and the start of what is not in a segment yet.
-    private Page page;
-    private byte[] array;
+    /** The array of the last page, the end of its content, and the start of the content that is not in a segment. */
+    private byte[] array = NO_ARRAY;
+
     private int position;
     private int segmentStart;
+    private int reservedBytes;
 
     private final ArrayDeque<ByteBuffer> segments = new ArrayDeque<>();
 
@@ -108,21 +101,9 @@ public final class FrameBuffer {
 
     private final ByteOutput dataOutput = new Data();
 
-    public FrameBuffer() {
-        page = new Page();
-        array = page.bytes;
-        pages.add(page);
-        pagesUsed = 1;
-    }
-
     /** Bytes put since the last {@link #clear}. */
     public long size() {
         return sealedBytes + position - segmentStart;
-    }
-
-    /** Whether the batch has reached the size at which it should be written. */
-    public boolean isFull() {
-        return position > ARRAY_BYTES - SPARE_BYTES || size() >= ARRAY_BYTES - SPARE_BYTES;
     }
 
     void putByte(int value) {
@@ -137,23 +118,21 @@ public final class FrameBuffer {
     }
 
     /** Puts a u64, big-endian. */
-    void putLong(long value) {
+    public void putLong(long value) {
         ensureCapacity(Long.BYTES);
         U64.set(array, position, value);
         position += Long.BYTES;
     }
 
     /** @param size {@link Message#getSerializedSize} */
-    void putMessage(Message message, int size) {
-        if (size > ARRAY_BYTES) {
-            // The first message of a stream, or a forwarded proposal. These are too rare to avoid the copy.
-            reference(ByteBuffer.wrap(message.toByteArray()));
-            return;
-        }
-        ensureCapacity(size);
+    public void putMessage(Message message, int size) {
+        // A message that fits in an array is copied whole, so that it needs only one write.
+        reservedBytes = size <= ARRAY_BYTES ? size : 0;
+        ensureCapacity(reservedBytes);
         try {
             message.writeTo(messages);
             messages.flush();
+            reservedBytes = 0;
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory failed", e);
         }
@@ -268,17 +247,24 @@ public final class FrameBuffer {
         return segments.poll();
     }
 
-    /** Empties the buffer, so that its arrays can be used again. To be called only when no piece is being written. */
+    /** Empties the buffer without recycling its arrays, because a failed write may still be reading them. */
+    public void discard() {
+        pages.clear();
+        clear();
+    }
+
+    /** Empties the buffer and recycles its arrays. No piece may still be in use. */
     public void clear() {
         segments.clear();
         large = null;
         sealedBytes = 0;
-        int kept = Math.max(KEPT_ARRAYS, Math.min(pagesUsed, MOST_KEPT_ARRAYS));
-        while (pages.size() > kept) {
-            pages.remove(pages.size() - 1);
+        for (int i = 0; i < pages.size(); i++) {
+            POOL.release(pages.get(i));
         }
-        pagesUsed = 0;
-        nextPage();
+        pages.clear();
+        array = NO_ARRAY;
+        position = 0;
+        segmentStart = 0;
     }
 
     /** Makes sure that the next {@code bytes}, {@link #ARRAY_BYTES} at the most, fit into the array. */
@@ -290,10 +276,8 @@ public final class FrameBuffer {
     }
 
     private void nextPage() {
-        if (pagesUsed == pages.size()) {
-            pages.add(new Page());
-        }
-        page = pages.get(pagesUsed++);
+        Page page = POOL.acquire();
+        pages.add(page);
         page.viewsUsed = 0;
         array = page.bytes;
         position = 0;
@@ -308,13 +292,17 @@ public final class FrameBuffer {
 
     private void sealSegment() {
         if (position > segmentStart) {
-            segments.add(page.view(segmentStart, position));
+            segments.add(pages.get(pages.size() - 1).view(segmentStart, position));
             sealedBytes += position - segmentStart;
             segmentStart = position;
         }
     }
 
-    private void copy(byte[] from, int start, int length) {
+    private void append(byte[] from, int start, int length) {
+        if (length >= REFERENCE_BYTES && length > reservedBytes) {
+            reference(ByteBuffer.wrap(from, start, length));
+            return;
+        }
         ensureCapacity(length);
         System.arraycopy(from, start, array, position, length);
         position += length;
@@ -339,7 +327,10 @@ public final class FrameBuffer {
         }
     }
 
-    /** Copies what protobuf writes of a whole message. The caller has ensured the capacity for it. */
+    /**
+     * Receives what protobuf writes. Its own buffer is small, so a large array belongs to an immutable {@link ByteString}
+     * and can be referenced.
+     */
     private final class Copies extends OutputStream {
         @Override
         public void write(int value) {
@@ -348,7 +339,7 @@ public final class FrameBuffer {
 
         @Override
         public void write(byte[] bytes, int start, int length) {
-            copy(bytes, start, length);
+            append(bytes, start, length);
         }
     }
 
@@ -369,11 +360,7 @@ public final class FrameBuffer {
 
         @Override
         public void writeLazy(byte[] value, int offset, int length) {
-            if (length < REFERENCE_BYTES) {
-                copy(value, offset, length);
-            } else {
-                reference(ByteBuffer.wrap(value, offset, length));
-            }
+            append(value, offset, length);
         }
 
         @Override

@@ -11,38 +11,18 @@ import java.nio.ByteBuffer;
 public interface FrameDecoder extends AutoCloseable {
 
     /**
-     * Consumes the bytes of {@code in}, and gives each message to {@code out} as soon as its last byte has arrived. It
-     * consumes all bytes, unless {@code out} wants no more for now. Then it stops at the end of that message's frame.
+     * Decodes the input, and passes each message to the sink as soon as it is complete. Consumes all input unless a
+     * method of the sink returns false. The caller must then call again later with the remaining input, even if that
+     * is empty.
      *
-     * <p>The decoder keeps no reference to {@code in}. The memory that it holds between calls is bounded by the bytes
-     * that have arrived, not by the length that a frame announces.
+     * <p>The decoder keeps no reference to {@code in}. It must not be used again after an exception.
      *
-     * <p>After any exception, also one from {@code out}, the decoder must not be used again.
-     *
-     * @throws dev.rafthttp.internal.error.FrameTooLargeException if a length is above the limit, as soon as the length has
-     *     arrived; or if a message would take too much memory, before it is decoded
-     * @throws dev.rafthttp.internal.error.MemoryLimitException if the budget applies backpressure for what is collected or decoded
-     * @throws dev.rafthttp.internal.error.CorruptFrameException if the bytes are not a frame. If the frame's type is unknown,
-     *     the exception's offset is that of the type. Otherwise it is where the protobuf parser stopped: within the
-     *     wrong field, or right behind it
+     * @throws dev.rafthttp.internal.error.FrameTooLargeException as soon as a length exceeds the limit, or before
+     *     parsing a message that would need too much heap
+     * @throws dev.rafthttp.internal.error.CorruptFrameException if the input is not a frame. The offset is that of an
+     *     unknown frame type, or where the protobuf parser stopped
      */
     void decode(ByteBuffer in, FrameSink out);
-
-    /**
-     * How many bytes of earlier calls the next call would parse. A message is parsed when its last byte arrives, so one byte
-     * can bring the work of megabytes.
-     *
-     * @param arriving the size of the next call's input
-     */
-    int dueBytes(int arriving);
-
-    /**
-     * Whether the last call of {@link #decode} has stopped before work that takes long. The caller then calls again, also without new
-     * input, on a thread for which no other stream waits.
-     */
-    default boolean hasYielded() {
-        return false;
-    }
 
     /** Whether the stream may end here, because the last byte was the end of a frame. */
     boolean isAtFrameBoundary();
@@ -50,9 +30,9 @@ public interface FrameDecoder extends AutoCloseable {
     /** Bytes consumed so far. Within a call of the sink, this is the end of the frame that the sink is given. */
     long offset();
 
-    /** Gives back what this decoder has taken of its budget. Any thread, also while another one decodes. */
+    /** Releases buffers and native memory. May be called by any thread, even during {@link #decode}. */
     @Override
-    void close();
+    default void close() {}
 
     /** Where decoded frames go. */
     interface FrameSink {
@@ -75,5 +55,15 @@ public interface FrameDecoder extends AutoCloseable {
 
         /** Takes a link heartbeat. */
         void linkHeartbeat();
+
+        /** Asks whether the current frame may occupy this much heap in total. */
+        default boolean reserve(long totalBytes) {
+            return true;
+        }
+
+        /** Asks whether the current thread may do work that takes long, such as parsing a large message. */
+        default boolean allowLongStep() {
+            return true;
+        }
     }
 }

@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.codec;
 
-import dev.rafthttp.HeapLimits;
+import dev.rafthttp.internal.memory.MemoryBudget;
 
 /**
  * The largest frame that a decoder accepts, and that an encoder therefore writes.
@@ -9,17 +9,15 @@ import dev.rafthttp.HeapLimits;
  *     take with their lengths. From 1 byte to 1 GiB, which still fits into an array and into protobuf's sizes
  */
 public record FrameLimits(int maxFrameBytes) {
-    /** {@link HeapLimits#messageBytes}. */
-    public static final FrameLimits DEFAULT = new FrameLimits(HeapLimits.OF_JVM.messageBytes());
+    /** The default limit for this heap. */
+    public static final FrameLimits DEFAULT =
+            new FrameLimits(MemoryBudget.ofProcess().maxMessageBytes());
 
     private static final int MOST_BYTES = 1 << 30;
 
-    /**
-     * The most memory that a decoded frame may take, as {@link DecodedSize} estimates it: twice the largest frame, but
-     * at least 64 KiB.
-     */
+    /** Returns the heap limit for a decoded frame. */
     public long maxDecodedBytes() {
-        return Math.max(MemoryBudget.FREE_BYTES, 2L * maxFrameBytes);
+        return MessageSize.maxHeapBytes(maxFrameBytes);
     }
 
     public FrameLimits {

@@ -221,11 +221,16 @@ public final class GroupDecoder implements FrameDecoder {
             }
             sink().linkHeartbeat();
         }
-    }
 
-    @Override
-    public int dueBytes(int arriving) {
-        return frames.dueBytes(arriving);
+        @Override
+        public boolean reserve(long totalBytes) {
+            return sink().reserve(totalBytes);
+        }
+
+        @Override
+        public boolean allowLongStep() {
+            return sink().allowLongStep();
+        }
     }
 
     @Override
@@ -236,10 +241,5 @@ public final class GroupDecoder implements FrameDecoder {
     @Override
     public long offset() {
         return frames.offset();
-    }
-
-    @Override
-    public void close() {
-        frames.close();
     }
 }

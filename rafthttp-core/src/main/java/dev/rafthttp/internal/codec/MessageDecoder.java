@@ -10,9 +10,8 @@ public final class MessageDecoder extends AbstractFrameDecoder {
     private final Message.Builder builder = Message.newBuilder();
     private int length = NO_LENGTH;
 
-    /** @param budget charged with the memory that decoding takes */
-    public MessageDecoder(FrameLimits limits, MemoryBudget budget) {
-        super(limits, budget);
+    public MessageDecoder(FrameLimits limits) {
+        super(limits);
     }
 
     @Override
@@ -28,10 +27,10 @@ public final class MessageDecoder extends AbstractFrameDecoder {
             }
             length = checkedLength("message", takeLong(), 0);
         }
-        if (!merge(length, builder, false)) {
+        if (!merge(length, builder, false, out)) {
             return false;
         }
-        Message message = DecodedSize.compact(builder.buildPartial(), length);
+        Message message = MessageSize.compact(builder.buildPartial(), length);
         builder.clear();
         int frameBytes = Long.BYTES + length;
         length = NO_LENGTH;

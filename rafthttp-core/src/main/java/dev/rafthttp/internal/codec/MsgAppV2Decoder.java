@@ -46,10 +46,9 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     /**
      * @param local the ID of the member that reads
      * @param remote the ID of the member that writes
-     * @param budget charged with the memory that decoding takes
      */
-    public MsgAppV2Decoder(long local, long remote, FrameLimits limits, MemoryBudget budget) {
-        super(limits, budget);
+    public MsgAppV2Decoder(long local, long remote, FrameLimits limits) {
+        super(limits);
         this.own = new AppendState(remote, local);
     }
 
@@ -63,8 +62,8 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
         return switch (expected) {
             case TYPE -> type(out);
             case ENTRY_COUNT -> entryCount();
-            case ENTRY_LENGTH -> entries();
-            case ENTRY -> entry();
+            case ENTRY_LENGTH -> entries(out);
+            case ENTRY -> entry(out);
             case COMMIT -> commit(out);
             case MESSAGE_LENGTH -> messageLength();
             case MESSAGE -> message(out);
@@ -89,36 +88,36 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
         if (!hasLong()) {
             return false;
         }
-        entryCount = checkedCount("entries", takeLong(), Long.BYTES, DecodedSize.ENTRY_BYTES);
+        entryCount = checkedCount("entries", takeLong(), Long.BYTES, MessageSize.ENTRY_BYTES);
         entryBytes = 0;
         expectEntryOrCommit();
         return true;
     }
 
     /** Reads entries for as long as they are ordinary and whole, in one step, because a frame may have many. */
-    private boolean entries() {
+    private boolean entries(FrameSink out) {
         while (expected == Expected.ENTRY_LENGTH) {
             if (!hasLong()) {
                 return false;
             }
             length = checkedLength("entry", takeLong(), entryCount * Long.BYTES + entryBytes);
             entryBytes += length;
-            Entry next = entryInPlace(length, entryReader);
+            Entry next = entryInPlace(length, entryReader, out);
             if (next == null) {
                 expected = Expected.ENTRY;
             } else {
-                becomes(DecodedSize.ENTRY_BYTES + DecodedSize.DATA_BYTES + length);
+
                 add(next);
             }
         }
         return true;
     }
 
-    private boolean entry() {
-        if (!merge(length, entry, true)) {
+    private boolean entry(FrameSink out) {
+        if (!merge(length, entry, true, out)) {
             return false;
         }
-        add(DecodedSize.compact(entry.buildPartial(), length));
+        add(MessageSize.compact(entry.buildPartial(), length));
         entry.clear();
         return true;
     }
@@ -169,10 +168,10 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     }
 
     private boolean message(FrameSink out) {
-        if (!merge(length, message, false)) {
+        if (!merge(length, message, false, out)) {
             return false;
         }
-        Message whole = DecodedSize.compact(message.buildPartial(), length);
+        Message whole = MessageSize.compact(message.buildPartial(), length);
         stateOr(own).follow(whole);
         return deliver(out, whole, 1L + Long.BYTES + length);
     }

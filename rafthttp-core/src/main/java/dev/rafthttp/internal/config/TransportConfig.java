@@ -4,10 +4,10 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.Checksums;
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RemotePolicy;
 import dev.rafthttp.ServerVersion;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.tls.PeerTls;
 import java.net.URI;
@@ -33,7 +33,8 @@ public record TransportConfig(
         Duration heartbeatCoalescing,
         Timers timers,
         Capacities capacities,
-        HeapLimits limits,
+        int maxMessageBytes,
+        MemoryBudget memory,
         AccessLimits access,
         long snapshotRate,
         Optional<PeerTls> tls,

@@ -40,7 +40,7 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
         this.stats = stats;
         this.lane = lane;
         policy = extensions.compression().isPresent() ? new CompressionPolicy(now()) : null;
-        encoder = new BlockEncoder(extensions.hasChecksums(), extensions.compression());
+        encoder = new BlockEncoder(extensions.hasChecksums(), extensions.compression(), environment.memory());
     }
 
     private long now() {
@@ -68,16 +68,14 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
             done.failed(e);
             return;
         }
-        if (policy == null) {
-            sink.write(block, done);
-            return;
-        }
         completion = done;
-        writeStartNanos = now();
-        if (compresses) {
-            policy.compressed(before, block.remaining(), start, writeStartNanos);
+        if (policy != null) {
+            writeStartNanos = now();
+            if (compresses) {
+                policy.compressed(before, block.remaining(), start, writeStartNanos);
+            }
+            stats.compressed(lane, before, block.remaining());
         }
-        stats.compressed(lane, before, block.remaining());
         sink.write(block, this);
     }
 
@@ -107,7 +105,10 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
 
     @Override
     public void succeeded() {
-        Objects.requireNonNull(policy).waited(now() - writeStartNanos);
+        encoder.written();
+        if (policy != null) {
+            policy.waited(now() - writeStartNanos);
+        }
         Objects.requireNonNull(completion).succeeded();
     }
 
@@ -129,6 +130,7 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
     }
 
     private void free() {
+        encoder.abandon();
         boolean isLastUser;
         synchronized (this) {
             isLastUser = !closed && !isEncoding;

@@ -3,44 +3,44 @@ package dev.rafthttp.internal.peer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right of one stream of a lane to give messages to Raft. All streams that a peer opens for the lane share it.
- * Guarded by its own lock, which is not held while Raft takes a message.
- *
- * <p>At most one stream waits for the permit, the newest one: a stream that is replaced is closed, and no longer waits.
+ * The right to deliver the messages of one lane to Raft. The lane's streams share it, so that a new stream cannot
+ * overtake the last message of the stream that it replaces. Only the newest stream waits for it, because older ones are
+ * closed. Thread-safe.
  */
 final class DeliveryPermit {
-    private boolean taken;
-    private @Nullable StreamReceiver next;
+    private @Nullable StreamReceiver holder;
+    private @Nullable StreamReceiver waiter;
 
     /**
-     * Takes the permit. If it is not free, the stream is {@linkplain StreamReceiver#resume resumed} when it is.
+     * Acquires the permit. If that fails, the stream is resumed when the permit is released.
      *
-     * @return whether the permit was free
-     * @throws dev.rafthttp.internal.error.PeerUnreachableException if the stream has been closed
+     * @throws dev.rafthttp.internal.error.PeerUnreachableException if the stream is closed
      */
-    synchronized boolean take(StreamReceiver stream) {
-        // Checked within the lock, so that a stream that was replaced never takes the place of the newer one.
+    synchronized boolean tryAcquire(StreamReceiver stream) {
+        // Checked under the lock, so that a replaced stream never displaces its successor.
         stream.failIfClosed();
-        if (taken) {
-            next = stream;
+        if (holder != null) {
+            waiter = stream;
             return false;
         }
-        taken = true;
-        next = null;
+        holder = stream;
+        waiter = null;
         return true;
     }
 
-    void giveBack() {
-        StreamReceiver waiting = free();
-        if (waiting != null) {
-            waiting.resume();
+    void release() {
+        StreamReceiver next;
+        synchronized (this) {
+            next = waiter;
+            waiter = null;
+            holder = null;
+        }
+        if (next != null) {
+            next.resume();
         }
     }
 
-    private synchronized @Nullable StreamReceiver free() {
-        StreamReceiver waiting = next;
-        next = null;
-        taken = false;
-        return waiting;
+    synchronized @Nullable StreamReceiver holder() {
+        return holder;
     }
 }

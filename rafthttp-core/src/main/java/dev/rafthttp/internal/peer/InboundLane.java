@@ -2,7 +2,6 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.GroupFrames;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Mailbox;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,7 @@ public final class InboundLane {
     private final Mailbox mailbox;
     private final Inbox inbox;
     private final PeerStats stats;
-    private final MemoryBudget budget;
+    private final Supplier<StreamLimits> limits;
 
     /** Batched streams by ID. Closed ones are removed when the next one is accepted. */
     private final Map<String, BatchReceiver> batches = new ConcurrentHashMap<>();
@@ -50,13 +50,13 @@ public final class InboundLane {
             Mailbox mailbox,
             Inbox inbox,
             PeerStats stats,
-            MemoryBudget budget) {
+            Supplier<StreamLimits> limits) {
         this.type = type;
         this.environment = environment;
         this.mailbox = mailbox;
         this.inbox = inbox;
         this.stats = stats;
-        this.budget = budget;
+        this.limits = limits;
     }
 
     /** Accepts a stream that has neither a dial number nor extensions. */
@@ -75,14 +75,19 @@ public final class InboundLane {
             throw new PeerUnreachableException("peer " + stats.peer() + " has been removed");
         }
         StreamReceiver receiver = new StreamReceiver(
+                environment,
                 inbox,
                 stats,
                 this,
                 mailbox,
-                StreamCodecs.decoder(environment.config(), stats, type, extensions, budget),
+                StreamCodecs.decoder(
+                        environment.config(),
+                        stats,
+                        type,
+                        extensions,
+                        limits.get().groupSlots()),
                 extensions,
                 stream,
-                environment.scheduler(),
                 timeout.toNanos());
         mailbox.execute(() -> {
             accepted(receiver, dial);
@@ -229,6 +234,10 @@ public final class InboundLane {
     void close(Throwable cause) {
         closeCause = cause;
         closeStream(cause);
+        StreamReceiver holder = permit.holder();
+        if (holder != null) {
+            holder.releaseMemory();
+        }
     }
 
     void tick(long nowNanos, boolean mayCut) {

@@ -9,7 +9,6 @@ import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.protocol.MessageRules;
 import dev.rafthttp.internal.protocol.RemovalCheck;
-import dev.rafthttp.internal.queue.FairQueue;
 import dev.rafthttp.internal.queue.GroupDispatcher;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Failures;
@@ -53,9 +52,12 @@ public final class Inbox {
         this.stats = stats;
         this.rules = new MessageRules(config.memberId(), new RemovalCheck(callback), config.unknownTypes());
         this.backlogFull = backlogFull;
-        FairQueue backlog = new FairQueue(
-                config.capacities().queueMessages(), config.limits().queueBytes(), environment.scheduler()::nanoTime);
-        this.dispatcher = new GroupDispatcher(backlog, environment.executor(), new Backlogged());
+        this.dispatcher = new GroupDispatcher(
+                environment.memory(),
+                config.capacities().queueMessages(),
+                environment.scheduler()::nanoTime,
+                environment.executor(),
+                new Backlogged());
     }
 
     MemberId peer() {

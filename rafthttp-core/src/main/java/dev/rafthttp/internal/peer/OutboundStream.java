@@ -9,6 +9,8 @@ import dev.rafthttp.internal.codec.GroupEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.BatchCounter;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,9 +43,6 @@ public final class OutboundStream {
 
     /** In etcd's dialect, how many timeouts a write may take while the peer is heard on its own streams. */
     private static final int STALLED_TIMEOUTS = 12;
-
-    /** The most messages that one batch takes from the queue. Repeated heartbeats and drops would never fill it. */
-    private static final int BATCH_MESSAGES = 16_384;
 
     /** The stream's lane. Called in the mailbox, while the stream is attached. */
     interface Listener {
@@ -115,6 +115,10 @@ public final class OutboundStream {
     /** The piece of the batch that is being written, or is next; null if the batch has been written. */
     private @Nullable ByteBuffer piece;
 
+    /** Keeps the batch charged to the memory budget until it is written. */
+    private MessageQueue.@Nullable Batch dequeued;
+
+    private final Consumer<Throwable> abort = this::close;
     private int batchMessages;
 
     /** How many messages the other end has rejected so far. */
@@ -195,8 +199,8 @@ public final class OutboundStream {
         return piece != null;
     }
 
-    /** Encodes the next batch: messages that are queued, and a link heartbeat if one is due. The caller releases the queue. */
-    void fill(SendQueue queue) {
+    /** Encodes the next batch: messages that are queued, and a link heartbeat if one is due.  */
+    void fill(MessageQueue queue) {
         try {
             take(queue);
             if (groups != null) {
@@ -214,22 +218,49 @@ public final class OutboundStream {
             counters.linkHeartbeatSent(clock.nanoTime());
         }
         piece = batch.next();
+        if (piece == null) {
+            releaseDequeued();
+        }
     }
 
-    private void take(SendQueue queue) {
-        for (int i = 0; i < BATCH_MESSAGES && !batch.isFull(); i++) {
-            Envelope next = queue.poll();
-            if (next == null) {
-                return;
+    private void take(MessageQueue queue) {
+        dequeued = queue.poll(FrameBuffer.BATCH_BYTES, true, abort);
+        if (dequeued == null) {
+            return;
+        }
+        List<QueuedMessage> messages = dequeued.takeMessages();
+        int next = 0;
+        try {
+            while (next < messages.size()) {
+                encodeOrDrop(messages.get(next++));
             }
-            // Decided only now, because a message may have been queued before the stream was opened.
-            if (groups == null && next.group() != Envelope.NO_GROUP) {
-                stats.dropped(type.lane(), next.group(), next.message(), DropReason.GROUPS_UNSUPPORTED);
-            } else if (queue.polledWeight() > peerMaxBytes) {
-                stats.tooLarge(type.lane(), next, peerMaxBytes, true);
-            } else {
-                encode(next);
-            }
+        } finally {
+            // Nonempty only if the encoder has failed.
+            messages.subList(next, messages.size()).forEach(lost -> drop(lost.envelope(), DropReason.STREAM_LOST));
+        }
+    }
+
+    /** Applies the stream's limits, which were unknown if the message was queued before the stream opened. */
+    private void encodeOrDrop(QueuedMessage message) {
+        Envelope envelope = message.envelope();
+        if (groups == null && envelope.group() != Envelope.NO_GROUP) {
+            drop(envelope, DropReason.GROUPS_UNSUPPORTED);
+        } else if (message.size() > peerMaxBytes) {
+            stats.tooLarge(type.lane(), envelope, peerMaxBytes, true);
+        } else {
+            encode(envelope);
+        }
+    }
+
+    private void drop(Envelope envelope, DropReason reason) {
+        stats.dropped(type.lane(), envelope.group(), envelope.message(), reason);
+    }
+
+    private void releaseDequeued() {
+        MessageQueue.Batch written = dequeued;
+        dequeued = null;
+        if (written != null) {
+            written.release();
         }
     }
 
@@ -289,6 +320,7 @@ public final class OutboundStream {
             counters.written(batchMessages);
             batchMessages = 0;
             batch.clear();
+            releaseDequeued();
         }
         listener.written(now);
     }
@@ -431,6 +463,9 @@ public final class OutboundStream {
     void end(Throwable cause) {
         boolean isFinished = state == State.BODY_ENDED && cause instanceof Reopening;
         state = State.ENDED;
+        piece = null;
+        batch.discard();
+        releaseDequeued();
         if (!isFinished) {
             closeSink(cause);
         }

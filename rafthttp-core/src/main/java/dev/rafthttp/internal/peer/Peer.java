@@ -12,12 +12,12 @@ import dev.rafthttp.PeerStatus.MessageLimits;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.DecodedSize;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.GroupFrames;
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Mailbox;
@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -74,7 +75,6 @@ public final class Peer {
     private final Inbox inbox;
     private final InboundLane inboundMsgApp;
     private final InboundLane inboundMessage;
-    private final StreamLimits ownLimits;
 
     private final Watchdog watchdog;
     private final DuplicateMemberDetector duplicates;
@@ -84,6 +84,7 @@ public final class Peer {
     private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
     private final AtomicBoolean isHeartbeatFlushScheduled = new AtomicBoolean();
     private volatile StreamLimits peerLimits = StreamLimits.UNSTATED;
+    private final AtomicReference<@Nullable StreamLimits> ownLimits = new AtomicReference<>();
 
     /**
      * @param remote whether the member is a remote, which is initially neither probed nor dialed
@@ -113,16 +114,15 @@ public final class Peer {
         this.message = new StreamWriter(StreamType.MESSAGE, dials, environment, mailbox, stats);
         this.pipeline = new Pipeline(config, environment.scheduler(), bulk, poster, this.urls, stats);
 
-        MemoryBudget received = environment.received().shareOf(Optional.of(id));
-        this.ownLimits = StreamLimits.of(config, received);
         this.inbox = new Inbox(id, environment, stats, this::backlogFull);
-        this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, stats, received);
-        this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, stats, received);
+        this.inboundMsgApp = new InboundLane(StreamType.MSGAPP, environment, mailbox, inbox, stats, this::ownLimits);
+        this.inboundMessage = new InboundLane(StreamType.MESSAGE, environment, mailbox, inbox, stats, this::ownLimits);
 
         this.watchdog = new Watchdog(environment, this);
         this.duplicates = new DuplicateMemberDetector(
                 this::hasStreamDialedByPeer, () -> dialect == Dialect.PUSH && inboundMessage.isAlive());
         this.incarnation = new Incarnation(dialect);
+        environment.memory().peerAdded();
     }
 
     // Routing.
@@ -139,18 +139,22 @@ public final class Peer {
      * @return false if the message was dropped, which has been counted and reported
      */
     public boolean enqueue(Envelope envelope) {
-        int bytes = DecodedSize.weight(envelope.message());
-        Lane lane = lane(envelope, bytes);
-        DropReason rejected = rejection(envelope, lane, bytes);
+        QueuedMessage queued = new QueuedMessage(envelope);
+        Lane lane = lane(envelope, queued.size());
+        DropReason rejected = rejection(envelope, lane, queued.size());
         if (rejected == null) {
-            rejected = offer(envelope, lane, bytes);
+            return offer(queued, lane);
         }
         if (rejected == DropReason.TOO_LARGE) {
-            stats.tooLarge(lane, envelope, maxBytes(lane), false);
-        } else if (rejected != null) {
+            stats.tooLarge(
+                    lane,
+                    envelope,
+                    maxBytes(lane),
+                    maxBytes(lane) < environment.config().maxMessageBytes());
+        } else {
             stats.dropped(lane, envelope.group(), envelope.message(), rejected);
         }
-        return rejected == null;
+        return false;
     }
 
     /** Starts writing the lane of a queued message, possibly on this thread. Group heartbeats may be delayed to coalesce them. */
@@ -176,25 +180,25 @@ public final class Peer {
     }
 
     /**
-     * Like {@link #send}, but an ungrouped message waits for space in a full stream queue.
+     * Like {@link #send}, but applies backpressure while the queue of a stream is full.
      *
-     * @return a stage that completes when the message has been queued or dropped
+     * @return a stage that completes when the caller may send the next message
      */
     public CompletionStage<Void> sendWithBackpressure(Envelope envelope) {
-        int bytes = DecodedSize.weight(envelope.message());
-        Lane lane = lane(envelope, bytes);
+        QueuedMessage queued = new QueuedMessage(envelope);
+        Lane lane = lane(envelope, queued.size());
         if (lane == Lane.PIPELINE
                 || envelope.group() != Envelope.NO_GROUP
-                || rejection(envelope, lane, bytes) != null) {
+                || rejection(envelope, lane, queued.size()) != null) {
             send(envelope);
             return RaftCallback.ACCEPTED;
         }
-        return (lane == Lane.MSGAPP ? msgApp : message).offerWithBackpressure(envelope, bytes);
+        return (lane == Lane.MSGAPP ? msgApp : message).put(queued);
     }
 
     /** Returns the lane that a message would use now. */
     public Lane laneOf(Envelope envelope) {
-        return lane(envelope, DecodedSize.weight(envelope.message()));
+        return lane(envelope, MessageSize.of(envelope.message()));
     }
 
     private Lane lane(Envelope envelope, int bytes) {
@@ -209,8 +213,8 @@ public final class Peer {
         if (type == MessageType.MsgApp && msgApp.isUsable()) {
             return Lane.MSGAPP;
         }
-        boolean prefersPipeline = type == MessageType.MsgSnap
-                || (type == MessageType.MsgApp && bytes > MAX_FALLBACK_BYTES && bytes <= maxBytes(Lane.PIPELINE));
+        boolean prefersPipeline =
+                type == MessageType.MsgSnap || (type == MessageType.MsgApp && bytes > MAX_FALLBACK_BYTES);
         return !prefersPipeline && message.isUsable() ? Lane.MESSAGE : Lane.PIPELINE;
     }
 
@@ -226,23 +230,23 @@ public final class Peer {
         return bytes > maxBytes(lane) ? DropReason.TOO_LARGE : null;
     }
 
+    /** A stream applies the peer's limit itself, because it may change before the message is written. */
     int maxBytes(Lane lane) {
-        TransportConfig config = environment.config();
-        return lane == Lane.PIPELINE
-                ? config.limits().postBytes()
-                : config.limits().messageBytes();
+        int own = environment.config().maxMessageBytes();
+        return lane == Lane.PIPELINE ? Math.min(own, peerLimits.maxMessageBytes()) : own;
     }
 
-    /** Returns why the message was not queued, or null if it was. */
-    private @Nullable DropReason offer(Envelope envelope, Lane lane, int bytes) {
+    private boolean offer(QueuedMessage queued, Lane lane) {
         if (lane == Lane.PIPELINE) {
-            return pipeline.offer(envelope, bytes) ? null : DropReason.NO_ROUTE;
+            return pipeline.offer(queued);
         }
         StreamWriter writer = lane == Lane.MSGAPP ? msgApp : message;
+        Envelope envelope = queued.envelope();
         if (envelope.group() != Envelope.NO_GROUP && !writer.isUsable()) {
-            return DropReason.UNREACHABLE;
+            stats.dropped(lane, envelope.group(), envelope.message(), DropReason.UNREACHABLE);
+            return false;
         }
-        return writer.offer(envelope, bytes) ? null : DropReason.QUEUE_FULL;
+        return writer.offer(queued);
     }
 
     /** Records that a received group message did not fit in a backlog. Its lane reports the drop to the peer. */
@@ -279,7 +283,9 @@ public final class Peer {
                 type.lane(), extensions.hasChecksums(), extensions.compression().map(Compression::name));
         StreamSink wrapped =
                 extensions.hasBlocks() ? new BlockSink(sink, extensions, environment, stats, type.lane()) : sink;
-        StreamLimits limits = peerLimits;
+        StreamLimits limits = new StreamLimits(
+                peerLimits.maxMessageBytes(),
+                Math.min(peerLimits.groupSlots(), ownLimits().groupSlots()));
         FrameEncoder encoder = StreamCodecs.encoder(environment.config(), id, type, limits);
         return writer(type).attach(wrapped, encoder, acknowledged, extensions, limits);
     }
@@ -338,7 +344,9 @@ public final class Peer {
 
     /** Closes all streams and drops all queued messages. */
     public void close() {
-        state.set(State.CLOSED);
+        if (state.getAndSet(State.CLOSED) != State.CLOSED) {
+            environment.memory().peerRemoved();
+        }
         stats.close();
         PeerUnreachableException cause = new PeerUnreachableException("peer " + id + " has been removed or closed");
         msgApp.close(cause);
@@ -391,7 +399,7 @@ public final class Peer {
                 stats.snapshots(),
                 peerMaxBytes == StreamLimits.UNSTATED.maxMessageBytes()
                         ? Optional.empty()
-                        : Optional.of(new MessageLimits(ownLimits.maxMessageBytes(), peerMaxBytes)));
+                        : Optional.of(new MessageLimits(environment.config().maxMessageBytes(), peerMaxBytes)));
     }
 
     // Parts.
@@ -424,9 +432,10 @@ public final class Peer {
         return type == StreamType.MSGAPP ? inboundMsgApp : inboundMessage;
     }
 
-    /** Returns the limits that this member applies to inbound streams. */
+    /** Returns the limits for inbound streams. They are fixed at the first call, when the other peers have been added. */
     public StreamLimits ownLimits() {
-        return ownLimits;
+        return Objects.requireNonNull(
+                ownLimits.updateAndGet(fixed -> fixed == null ? StreamLimits.of(environment.config()) : fixed));
     }
 
     public DuplicateMemberDetector duplicates() {

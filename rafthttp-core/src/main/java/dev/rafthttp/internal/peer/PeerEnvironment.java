@@ -2,8 +2,8 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.ServerVersion;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.RaftReports;
@@ -25,7 +25,6 @@ import org.slf4j.event.Level;
  *     thread
  * @param writeScheduler runs the mailboxes that no posting thread runs
  * @param random for jitter. Thread-safe
- * @param received the memory that all streams and posts may take while they receive. Each peer has a share of it
  */
 public record PeerEnvironment(
         TransportConfig config,
@@ -36,8 +35,7 @@ public record PeerEnvironment(
         WriteScheduler writeScheduler,
         RandomGenerator random,
         Listeners listeners,
-        StreamCoupler coupler,
-        MemoryBudget received) {
+        StreamCoupler coupler) {
 
     /** The environment of a new transport. */
     public PeerEnvironment(
@@ -47,8 +45,7 @@ public record PeerEnvironment(
             Executor executor,
             RandomGenerator random,
             List<TransportListener> listeners,
-            StreamCoupler coupler,
-            MemoryBudget received) {
+            StreamCoupler coupler) {
         this(
                 config,
                 callback,
@@ -59,8 +56,11 @@ public record PeerEnvironment(
                 random,
                 new Listeners(
                         Stream.concat(Stream.of(coupler), listeners.stream()).toList(), scheduler),
-                coupler,
-                received);
+                coupler);
+    }
+
+    public MemoryBudget memory() {
+        return config.memory();
     }
 
     /** The etcd version that is announced to peers. In a relay it may change. */

@@ -7,21 +7,26 @@ import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Refusal;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.relay.RefusalResponse;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
+import dev.rafthttp.internal.util.EventLoopThread;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Sends messages to a peer in one post each: MsgSnap always, and other messages while no stream is attached; etcd's
  * {@code pipeline}. Posts may overtake each other. When the peer turns out to be unavailable, the queue is discarded, as with a lost stream.
- * Urgent messages come first, and entries leave them a part of the queue and one post.
+ * Urgent messages go first, and one post is reserved for them.
  *
  * <p>Any thread may call the methods that are not private. The state belongs to the mailbox.
  */
@@ -29,7 +34,10 @@ final class Pipeline {
 
     private static final Logger LOG = LoggerFactory.getLogger(Pipeline.class);
 
-    private final SendQueue queue;
+    /** An event loop leaves the encoding of more than this to another thread. */
+    private static final int EVENT_LOOP_BYTES = 256 << 10;
+
+    private final MessageQueue queue;
     private final int maxInFlight;
     private final Poster poster;
     private final UrlPicker urls;
@@ -41,13 +49,17 @@ final class Pipeline {
     private final AtomicInteger inFlight = new AtomicInteger();
 
     private int bulkInFlight;
-    private boolean closed;
 
     Pipeline(TransportConfig config, Clock clock, Mailbox mailbox, Poster poster, UrlPicker urls, PeerStats stats) {
-        this.queue = new SendQueue(
-                config.capacities().pipelineQueue(), config.limits().queueBytes(), true, clock::nanoTime, evicted -> {
-                    throw new AssertionError("groups have no pipeline");
-                });
+        this.queue = new MessageQueue(
+                config.memory(),
+                config.capacities().pipelineQueue(),
+                clock::nanoTime,
+                (envelope, reason) -> stats.dropped(
+                        Lane.PIPELINE,
+                        envelope.group(),
+                        envelope.message(),
+                        reason == DropReason.QUEUE_FULL ? DropReason.NO_ROUTE : reason));
         this.maxInFlight = config.capacities().pipelineInFlight();
         this.poster = poster;
         this.urls = urls;
@@ -56,9 +68,9 @@ final class Pipeline {
         this.flusher = new Flusher(mailbox, this::step);
     }
 
-    /** Queues a message, and posts it if fewer than the limit are under way. Returns false if the queue is full. */
-    boolean offer(Envelope envelope, int bytes) {
-        if (!queue.offer(envelope, bytes)) {
+    /** Queues a message and posts it when possible. Returns false if it was dropped, which has been reported. */
+    boolean offer(QueuedMessage message) {
+        if (!queue.offer(message.withEncodedCopy())) {
             return false;
         }
         flusher.signal();
@@ -67,10 +79,7 @@ final class Pipeline {
 
     /** Drops the messages that are queued, and all that still come. Posts under way end when the HTTP client is closed. */
     void close() {
-        mailbox.execute(() -> {
-            closed = true;
-            flusher.signal();
-        });
+        mailbox.execute(() -> queue.close(null));
     }
 
     /** The pipeline at this moment. */
@@ -79,32 +88,27 @@ final class Pipeline {
     }
 
     private boolean step() {
-        if (closed) {
-            dropQueued(DropReason.CLOSED);
+        if (EventLoopThread.isCurrent() && queue.bytes() > EVENT_LOOP_BYTES && inFlight.get() < maxInFlight) {
+            mailbox.endTurn();
+            flusher.signal();
+            return false;
         }
-        while (!closed && inFlight.get() < maxInFlight) {
-            Envelope envelope = queue.poll(bulkInFlight < Math.max(1, maxInFlight - 1));
-            if (envelope == null) {
+        while (inFlight.get() < maxInFlight && queue.messages() > 0) {
+            // Counted before it leaves the queue, so that the status never misses it.
+            inFlight.incrementAndGet();
+            CompletableFuture<Throwable> aborted = new CompletableFuture<>();
+            MessageQueue.Batch batch = queue.poll(0, bulkInFlight < Math.max(1, maxInFlight - 1), aborted::complete);
+            if (batch == null) {
+                inFlight.decrementAndGet();
                 break;
             }
-            post(envelope);
+            start(new Post(batch, urls.pick(), aborted));
         }
         return false;
     }
 
-    private void dropQueued(DropReason reason) {
-        for (Envelope next = queue.poll(true); next != null; next = queue.poll(true)) {
-            queue.release();
-            stats.dropped(Lane.PIPELINE, next.group(), next.message(), reason);
-        }
-    }
-
-    private void post(Envelope envelope) {
-        Post post = new Post(envelope, urls.pick());
-        // Under way before it leaves the queue, so that the status never misses it.
-        inFlight.incrementAndGet();
+    private void start(Post post) {
         bulkInFlight += post.isBulk ? 1 : 0;
-        queue.release();
         try {
             poster.post(post.url, post.message, post);
         } catch (RuntimeException | Error e) {
@@ -117,16 +121,26 @@ final class Pipeline {
     /** One post under way. Only its first outcome counts. */
     private final class Post implements Poster.Outcome {
 
+        private final MessageQueue.Batch batch;
         private final Message message;
         private final boolean isBulk;
         private final URI url;
+        private final CompletableFuture<Throwable> aborted;
         private boolean begun;
         private boolean over;
 
-        Post(Envelope envelope, URI url) {
+        Post(MessageQueue.Batch batch, URI url, CompletableFuture<Throwable> aborted) {
+            Envelope envelope = batch.takeMessages().get(0).envelope();
+            this.batch = batch;
             this.message = envelope.message();
-            this.isBulk = SendQueue.isBulk(envelope);
+            this.isBulk = QueuedMessage.isBulk(envelope);
             this.url = url;
+            this.aborted = aborted;
+        }
+
+        @Override
+        public void abortable(Consumer<Throwable> abort) {
+            var unused = aborted.thenAccept(abort);
         }
 
         @Override
@@ -151,7 +165,7 @@ final class Pipeline {
                 stats.postRefused(message, cause);
                 if (cause.getCause() instanceof RefusalResponse response
                         && Refusal.meansUnavailable(response.status())) {
-                    dropQueued(DropReason.STREAM_LOST);
+                    queue.clear(DropReason.STREAM_LOST);
                 }
             });
         }
@@ -161,7 +175,7 @@ final class Pipeline {
             end(() -> {
                 urls.unreachable(url);
                 stats.postFailed(message, begun, cause);
-                dropQueued(DropReason.STREAM_LOST);
+                queue.clear(DropReason.STREAM_LOST);
             });
         }
 
@@ -169,6 +183,7 @@ final class Pipeline {
             mailbox.execute(() -> {
                 if (!over) {
                     over = true;
+                    batch.release();
                     bulkInFlight -= isBulk ? 1 : 0;
                     flusher.signal();
                     try {

@@ -3,6 +3,7 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
+import java.util.function.Consumer;
 
 /** Sends one message as one {@code POST /raft}. The client module implements it over HTTP. */
 @FunctionalInterface
@@ -20,6 +21,9 @@ public interface Poster {
     interface Outcome {
         /** There is a connection to the peer. From now on, a part of the message may have been written. */
         void begun();
+
+        /** Provides a way to abort the post. Called before the post begins. */
+        default void abortable(Consumer<Throwable> abort) {}
 
         /** The peer's Raft has taken the message. */
         void delivered();

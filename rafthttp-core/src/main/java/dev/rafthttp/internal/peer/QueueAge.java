@@ -1,5 +1,7 @@
 package dev.rafthttp.internal.peer;
 
+import dev.rafthttp.internal.queue.MessageQueue;
+
 /**
  * Tells how long the oldest message of a queue has waited. It looks at the queue from time to time, so that no message
  * needs a timestamp. What it tells is at most two looks too low, and never too high, except that urgent messages may
@@ -7,22 +9,21 @@ package dev.rafthttp.internal.peer;
  * would make its peer look slow. Belongs to one thread.
  */
 final class QueueAge {
-    private final SendQueue queue;
+    private final MessageQueue queue;
 
     /** How many messages had ever been queued at the mark. Once so many have left, none is older than the mark. */
     private long queuedAtMark;
 
     private long markNanos;
 
-    QueueAge(SendQueue queue) {
+    QueueAge(MessageQueue queue) {
         this.queue = queue;
     }
 
     /** The age of the oldest message, in nanoseconds; 0 if all that waited at the last look have left. */
     long at(long nowNanos) {
-        long left = queue.left();
-        if (left >= queuedAtMark) {
-            queuedAtMark = left + queue.messagesOfNoGroup();
+        if (queue.ungroupedRemoved() >= queuedAtMark) {
+            queuedAtMark = queue.ungroupedAdded();
             markNanos = nowNanos;
         }
         return nowNanos - markNanos;

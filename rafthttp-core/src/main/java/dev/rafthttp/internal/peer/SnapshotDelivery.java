@@ -4,7 +4,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
@@ -48,7 +48,7 @@ public final class SnapshotDelivery {
      * @throws RaftTransportException if the snapshot is dropped, which has been counted and reported
      */
     public static SnapshotDelivery begin(Peer peer, long group, Message m, int inGroup, int total) {
-        DropReason reason = peer.rejection(new Envelope(peer.id(), group, m), Lane.PIPELINE, DecodedSize.weight(m));
+        DropReason reason = peer.rejection(new Envelope(peer.id(), group, m), Lane.PIPELINE, MessageSize.of(m));
         if (reason == null && (inGroup >= MAX_PER_GROUP || total >= MAX_PER_PEER)) {
             reason = DropReason.QUEUE_FULL;
         }

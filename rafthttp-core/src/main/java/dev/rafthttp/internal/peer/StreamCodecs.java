@@ -8,7 +8,6 @@ import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
 import dev.rafthttp.internal.codec.GroupDecoder;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
@@ -21,28 +20,25 @@ final class StreamCodecs {
     private StreamCodecs() {}
 
     static FrameEncoder encoder(TransportConfig config, MemberId peer, StreamType type, StreamLimits peerLimits) {
-        int maxBytes = Math.min(config.limits().messageBytes(), peerLimits.maxMessageBytes());
+        int maxBytes = Math.min(config.maxMessageBytes(), peerLimits.maxMessageBytes());
         return type == StreamType.MSGAPP
                 ? new MsgAppV2Encoder(config.memberId().value(), peer.value(), new FrameLimits(maxBytes))
                 : new MessageEncoder();
     }
 
     static FrameDecoder decoder(
-            TransportConfig config, PeerStats stats, StreamType type, Extensions extensions, MemoryBudget budget) {
-        FrameLimits limits = new FrameLimits(config.limits().messageBytes());
+            TransportConfig config, PeerStats stats, StreamType type, Extensions extensions, int groupSlots) {
+        FrameLimits limits = new FrameLimits(config.maxMessageBytes());
         AbstractFrameDecoder messages = type == StreamType.MSGAPP
-                ? new MsgAppV2Decoder(config.memberId().value(), stats.peer().value(), limits, budget)
-                : new MessageDecoder(limits, budget);
-        FrameDecoder frames = extensions.hasGroups()
-                ? new GroupDecoder(
-                        messages, stats.peer(), StreamLimits.of(config, budget).groupSlots())
-                : messages;
+                ? new MsgAppV2Decoder(config.memberId().value(), stats.peer().value(), limits)
+                : new MessageDecoder(limits);
+        FrameDecoder frames = extensions.hasGroups() ? new GroupDecoder(messages, stats.peer(), groupSlots) : messages;
         return extensions.hasBlocks()
                 ? new BlockDecoder(
                         frames,
                         extensions.hasChecksums(),
                         extensions.compression(),
-                        budget,
+                        config.memory(),
                         () -> stats.checksumMismatch(type.lane()))
                 : frames;
     }

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.internal.codec.GroupFrames;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.protocol.Protocol;
 import java.util.function.BiConsumer;
@@ -22,18 +21,13 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
     private static final Pattern POSITIVE = Pattern.compile("[1-9]\\d{0,17}");
     private static final int MIN_SLOTS = 16;
 
-    /** A table has one slot for each KiB of the memory for a peer. */
-    private static final int BYTES_PER_SLOT = 1 << 10;
+    /** A peer has four tables with slots of about 256 bytes, and all tables together may equal a quarter of the budget. */
+    private static final int BUDGET_BYTES_PER_SLOT = 4 * 256 * 4;
 
-    /** The memory for a peer also holds the blocks that both its streams are verifying or decompressing. */
-    private static final int BLOCK_BUFFER_BYTES = 512 << 10;
-
-    /** @param budget the memory for what one peer sends. A message that does not fit there would close its stream */
-    static StreamLimits of(TransportConfig config, MemoryBudget budget) {
-        long memory = budget.maxBytes();
-        long fitting = Math.max(MemoryBudget.FREE_BYTES, memory - BLOCK_BUFFER_BYTES);
-        long slots = Math.max(MIN_SLOTS, Math.min(GroupFrames.MAX_SLOTS, memory / BYTES_PER_SLOT));
-        return new StreamLimits((int) Math.min(config.limits().messageBytes(), fitting), (int) slots);
+    static StreamLimits of(TransportConfig config) {
+        long slots = config.memory().maxBytes() / config.memory().peers() / BUDGET_BYTES_PER_SLOT;
+        return new StreamLimits(
+                config.maxMessageBytes(), (int) Math.max(MIN_SLOTS, Math.min(GroupFrames.MAX_SLOTS, slots)));
     }
 
     /** Reads the headers of a request or response. One that is missing or malformed states no limit. */

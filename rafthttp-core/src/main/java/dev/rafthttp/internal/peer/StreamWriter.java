@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus.LaneStatus;
 import dev.rafthttp.StreamType;
@@ -9,6 +8,8 @@ import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.EventLoopThread;
@@ -40,6 +41,9 @@ final class StreamWriter {
     /** After this many writes in a row, of at most 128 KiB each, other lanes get the thread, and a sender gets it back. */
     private static final int WRITES_PER_TURN = 4;
 
+    /** A larger queue may take long to encode, so an event loop leaves it to another thread. */
+    private static final int EVENT_LOOP_BYTES = 256 << 10;
+
     /** What the lane does with messages. */
     private enum Phase {
         /** Queues them until the pending dial has succeeded or failed. */
@@ -55,7 +59,7 @@ final class StreamWriter {
 
     private final StreamType type;
     private final Lane lane;
-    private final SendQueue queue;
+    private final MessageQueue queue;
     private final TransportConfig config;
     private final Clock clock;
     private final WriteScheduler writes;
@@ -93,12 +97,11 @@ final class StreamWriter {
         this.clock = environment.scheduler();
         this.writes = environment.writeScheduler();
         this.stats = stats;
-        this.queue = new SendQueue(
+        this.queue = new MessageQueue(
+                environment.memory(),
                 config.capacities().queueMessages(),
-                config.limits().queueBytes(),
-                type == StreamType.MESSAGE,
                 clock::nanoTime,
-                evicted -> stats.dropped(lane, evicted.group(), evicted.message(), DropReason.QUEUE_FULL));
+                (envelope, reason) -> stats.dropped(lane, envelope.group(), envelope.message(), reason));
         this.mailbox = mailbox;
         this.flusher = new Flusher(mailbox, this::step);
         this.age = new QueueAge(queue);
@@ -118,20 +121,20 @@ final class StreamWriter {
         return phase == Phase.ATTACHED;
     }
 
-    /** Queues a message, which waits for the next {@link #flush}. Returns false if the queue is full. */
-    boolean offer(Envelope envelope, int bytes) {
-        if (!queue.hasSpace(envelope, bytes)) {
-            // The queue may be full of the caller's own batch. Write on this thread if the lane is idle.
+    /** Queues a message until the next {@link #flush}. Returns false if it was dropped, which has been reported. */
+    boolean offer(QueuedMessage message) {
+        if (queue.messages() >= config.capacities().queueMessages() || message.size() > EVENT_LOOP_BYTES) {
+            // The caller's own unflushed messages must not fill the queue or the budget while the lane is idle.
             flusher.signal();
         }
-        return queue.offer(envelope, bytes);
+        return queue.offer(message);
     }
 
-    /** Queues a message as soon as the queue has space for it, and flushes. The stage is completed when it is queued. */
-    CompletionStage<Void> offerWithBackpressure(Envelope envelope, int bytes) {
-        CompletionStage<Void> queued = queue.offerWithBackpressure(envelope, bytes);
+    /** Queues a message and flushes. See {@link MessageQueue#put}. */
+    CompletionStage<Void> put(QueuedMessage message) {
+        CompletionStage<Void> backpressure = queue.put(message);
         flush();
-        return queued;
+        return backpressure;
     }
 
     /** Lets a thread write what is queued, perhaps this one. Never blocks. */
@@ -195,16 +198,21 @@ final class StreamWriter {
                 }
                 return false;
             }
+            if (EventLoopThread.isCurrent() && queue.bytes() > EVENT_LOOP_BYTES) {
+                mailbox.endTurn();
+                flusher.signal();
+                return false;
+            }
+            // Counted before they leave the queue, so that the status never misses them.
+            underWay = stream.underWay() + queue.messages();
             try {
                 stream.fill(queue);
             } finally {
-                // In this order, so that the status sees each message as queued or as under way.
                 underWay = stream.underWay();
-                queue.release();
             }
             if (!stream.hasPiece()) {
-                if (!queue.isEmpty()) {
-                    // The stream has dropped a whole batch.
+                if (queue.messages() > 0) {
+                    // The stream has rejected a whole batch.
                     flusher.signal();
                 }
                 return false;
@@ -218,11 +226,7 @@ final class StreamWriter {
     }
 
     private void dropQueued() {
-        DropReason reason = closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED;
-        for (Envelope next = queue.poll(); next != null; next = queue.poll()) {
-            queue.release();
-            stats.dropped(lane, next.group(), next.message(), reason);
-        }
+        queue.clear(closeCause == null ? DropReason.STREAM_LOST : DropReason.CLOSED);
     }
 
     // Streams.
@@ -271,6 +275,7 @@ final class StreamWriter {
         public void written(long nowNanos) {
             lastWriteNanos = nowNanos;
             writes.wrote(nowNanos);
+            queue.recordProgress();
             underWay = Objects.requireNonNull(current).underWay();
             flusher.resume();
         }
@@ -289,7 +294,7 @@ final class StreamWriter {
 
         @Override
         public void droppedByPeer(List<Long> groups) {
-            queue.markCongested(stats.peer(), groups, lane);
+            queue.markStalled(stats.peer(), groups, lane);
             groups.forEach(stats::droppedByPeer);
         }
     }
@@ -356,6 +361,7 @@ final class StreamWriter {
             closeCause = cause;
             lose(cause);
             detachIfUnattached();
+            queue.close(null);
         });
     }
 

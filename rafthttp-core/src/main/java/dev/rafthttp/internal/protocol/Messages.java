@@ -6,7 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.raftpb.Message;
 import java.util.function.Predicate;
@@ -35,12 +35,12 @@ public final class Messages {
     }
 
     /**
-     * An upper estimate of the heap that {@link #parse} will need, in bytes, including {@code encoded}.
+     * Estimates the heap that {@link #parse} will need, including {@code encoded}.
      *
-     * @throws FrameTooLargeException as soon as the estimate exceeds {@code maxHeapBytes}
+     * @throws FrameTooLargeException if the message's {@linkplain MessageSize size} would exceed {@code maxSize}
      */
-    public static long heapBytesToParse(ByteString encoded, long maxHeapBytes) {
-        return DecodedSize.of(Message.getDescriptor(), encoded, 0, maxHeapBytes);
+    public static long heapBytesToParse(ByteString encoded, int maxSize) {
+        return MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, MessageSize.maxHeapBytes(maxSize));
     }
 
     /**
@@ -54,6 +54,6 @@ public final class Messages {
         Message message = Message.parser().parsePartialFrom(in);
         // The parser stops at a stray end-group tag, and leaves this check to its caller.
         in.checkLastTagWas(0);
-        return DecodedSize.compact(message, encoded.size());
+        return MessageSize.compact(message, encoded.size());
     }
 }

@@ -1,445 +1,301 @@
 package dev.rafthttp.internal.queue;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
-import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.queue.Flow.Key;
+import dev.rafthttp.internal.queue.Flow.Priority;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded queue that Raft groups share without harming each other. Not thread-safe: its owner locks it.
+ * Decides the order in which the messages of many peers and Raft groups leave a queue. Not thread-safe, and unbounded:
+ * the owner locks it and calls {@link #drop}.
  *
- * <p>The messages of one peer, group and {@linkplain Lane#inGroup lane} form a <i>flow</i>, and stay in order. Flows
- * share the output by bytes (start-time fair queueing; Goyal, Vin and Cheng, 1996). Heartbeats, votes and responses
- * take turns separately from data, so that they do not wait for a round of large messages.
- *
- * <p>A flow may fill half of the queue. When the whole queue is full, the flow with the highest penalty loses its
- * newest messages. The penalty is one for each message that the flow has lost, fading within seconds, plus the age in
- * seconds of its backlog, if that is large. Size alone would let thousands of stalled or flooding groups, each with a
- * small backlog, displace one healthy group with large entries. A flow with recent losses is also served at a lower
- * rate.
+ * <p>Each {@link Flow} stays in order. Flows of equal priority share the output by bytes, in deficit round robin
+ * (Shreedhar and Varghese, 1995). Urgent flows go first. A flow that loses messages is demoted for a few seconds, so
+ * that any number of such flows together get only a small share.
  */
 public final class FairQueue {
-    /** What a message counts beside its {@linkplain DecodedSize#weight weight}: about the heap of its objects. */
-    private static final int MESSAGE_BYTES = 200;
+    private static final int QUANTUM_BYTES = 4 << 10;
 
-    /** What a message counts beside its weight when flows take turns: about its framing. */
-    private static final int FRAME_BYTES = 16;
+    /** About the framing of a message, so that empty messages are not free. */
+    static final int FRAME_BYTES = 16;
 
-    /** A loss fades to 1/e in this time. Raft retries several times meanwhile, so the losses of a flood add up. */
-    private static final double FADE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** Idle flows are kept for their losses and deficits: this many, plus one for each KiB in the queue. */
+    private static final int MIN_IDLE_FLOWS = 64;
 
-    /** A flow is congested while its losses exceed this: for 1.4 s after a single one. */
-    private static final double CONGESTED_LOSSES = 0.5;
-
-    /**
-     * A flow that drains, and begins again less often than this, is served at once, like a sparse flow in FQ-CoDel (RFC
-     * 8290). Otherwise, after one large entry it would wait until every other group has sent as much.
-     */
-    private static final long SPARSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-
-    /** A full queue frees this fraction of its bytes at once, so that it does not sort its flows for every message. */
-    private static final int EVICTED_FRACTION = 16;
-
-    /** One idle flow is remembered per so many bytes of the bound. It takes about a quarter of that. */
-    private static final int BYTES_PER_IDLE_FLOW = 1024;
-
-    /** The array of a flow that has had more messages than this is not kept while the flow is empty. */
-    private static final int SMALL_FLOW_MESSAGES = 8;
-
-    private final int maxFlowMessages;
-    private final long maxBytes;
     private final LongSupplier clock;
-    private final Map<Key, Flow> flows = new HashMap<>();
+    private final RoundRobin[] rounds = {
+        new RoundRobin(Priority.URGENT, 0),
+        new RoundRobin(Priority.NORMAL, 1),
+        new RoundRobin(Priority.CONGESTED, 8),
+        new RoundRobin(Priority.STALLED, 64)
+    };
 
-    /** The flows that have had bytes since the last pruning. Often far fewer than all, so eviction looks only here. */
-    private final List<Flow> backlogs = new ArrayList<>();
+    private Map<Key, Flow> flows = new HashMap<>();
 
-    private final Tier urgent = new Tier(1);
-    private final Tier data = new Tier(1);
-    private final Tier congested = new Tier(8);
-    /** Flows whose messages are dropped further on. Below the others, so that those can recover from a loss here. */
-    private final Tier stalled = new Tier(64);
+    /** Saves the lookup for consecutive messages of one flow. */
+    private @Nullable Flow recent;
 
-    private final Tier[] tiers = {urgent, data, congested, stalled};
-
-    /** The virtual time among the tiers. */
-    private long turn;
-
-    private long tickets;
-    private long sweepAtFlows;
+    private int flowsAfterSweep;
     private int heldFlows;
+    private long sequence;
     private int messages;
     private long bytes;
+    private long urgentBytes;
 
-    /** The bytes of large messages that {@link #bytes} does not count. */
-    private long excessBytes;
+    /** The scheduled flows of one priority. */
+    private final class RoundRobin {
+        private final Priority priority;
 
-    private record Key(long peer, long group, boolean isData) {
-        static Key of(Envelope envelope) {
-            Lane lane = Lane.inGroup(envelope.message().getType());
-            return new Key(envelope.peer().value(), envelope.group(), lane == Lane.MSGAPP);
+        /** The cost of a byte, relative to the other priorities. */
+        private final int weight;
+
+        private Deque<Flow> turns = new ArrayDeque<>(1);
+
+        /** The cost of the service that this priority is ahead of the others. */
+        private long lead;
+
+        RoundRobin(Priority priority, int weight) {
+            this.priority = priority;
+            this.weight = weight;
+        }
+
+        /** Returns the flow whose turn it is. Flows that are empty, held or demoted leave when their turn comes. */
+        @Nullable Flow current() {
+            for (Flow flow = turns.peek(); flow != null; flow = turns.peek()) {
+                if (flow.priority.compareTo(priority) > 0 || (flow.deficit > 0 && !flow.isReady())) {
+                    reschedule();
+                } else if (flow.deficit > 0) {
+                    return flow;
+                } else {
+                    flow.deficit += QUANTUM_BYTES;
+                    turns.add(turns.remove());
+                }
+            }
+            return null;
+        }
+
+        void reschedule() {
+            Flow flow = turns.remove();
+            flow.scheduled = false;
+            schedule(flow);
         }
     }
 
-    /** The messages that stay in order among themselves. */
-    static final class Flow {
-        private final boolean isData;
-        private Deque<Envelope> queue = new ArrayDeque<>(1);
-        private boolean hasGrown;
-        private long bytes;
-        private boolean isLossless;
-        private boolean isHeld;
-        private boolean isListed;
-        private long busySinceNanos;
-        private boolean isCongested;
-        private boolean isStalled;
-        private double losses;
-        private long lastLossNanos;
-
-        // Its place in a tier: the virtual time of its next message, and a number that orders equal times.
-        private boolean isScheduled;
-        private @Nullable Tier tier;
-        private long turn;
-        private long ticket;
-
-        private Flow(boolean isData) {
-            this.isData = isData;
-        }
-
-        private double lossesAt(long nowNanos) {
-            return losses == 0 ? 0 : losses * Math.exp((lastLossNanos - nowNanos) / FADE_NANOS);
-        }
-
-        private void lost(long nowNanos) {
-            losses = lossesAt(nowNanos) + 1;
-            lastLossNanos = nowNanos;
-            isCongested = true;
-        }
-
-        private boolean isReady() {
-            return !isHeld && !queue.isEmpty();
-        }
-
-        private boolean isIdle() {
-            return !isHeld && queue.isEmpty();
-        }
-    }
-
-    /** Flows that take turns among themselves. The tiers share the output in the same way. */
-    private static final class Tier {
-        private final PriorityQueue<Flow> flows = new PriorityQueue<>(
-                (a, b) -> a.turn == b.turn ? Long.compare(a.ticket, b.ticket) : Long.compare(a.turn, b.turn));
-
-        /** How much each byte delays the tier's next turn. */
-        private final int cost;
-
-        private long turn;
-
-        /** The virtual time among its flows. */
-        private long flowTurn;
-
-        Tier(int cost) {
-            this.cost = cost;
-        }
-    }
-
-    /**
-     * Creates an empty queue.
-     *
-     * @param maxFlowMessages the most messages of one flow, 1 or more
-     * @param maxBytes the most bytes of all flows, 1 or more. A large message counts as a quarter of this, so that any
-     *     size can pass. Such messages exceed the bound by at most one message, or by half if that is more
-     * @param clock nanoseconds, as {@link System#nanoTime}
-     * @throws IllegalArgumentException if a bound is below 1
-     */
-    public FairQueue(int maxFlowMessages, long maxBytes, LongSupplier clock) {
-        if (maxFlowMessages < 1 || maxBytes < 1) {
-            throw new IllegalArgumentException("the bounds are " + maxFlowMessages + " messages and " + maxBytes
-                    + " bytes: expected 1 or more of each");
-        }
-        this.maxFlowMessages = maxFlowMessages;
-        this.maxBytes = maxBytes;
+    /** @param clock nanoseconds, as {@link System#nanoTime} */
+    public FairQueue(LongSupplier clock) {
         this.clock = clock;
     }
 
-    /**
-     * Adds a message, unless its flow has used up its share.
-     *
-     * @param evicted gets the messages that are dropped to make space, which may include this one
-     * @return false if the message was not added
-     */
-    public boolean offer(Envelope envelope, Collection<Envelope> evicted) {
-        Flow flow = flowOf(envelope);
-        long size = sizeOf(envelope);
-        if (flow.isCongested && flow.lossesAt(clock.getAsLong()) < CONGESTED_LOSSES) {
-            flow.isCongested = false;
-            flow.isStalled = false;
-        }
-        if (!hasSpace(flow, size)) {
-            flow.lost(clock.getAsLong());
+    /** Adds a message unless its flow already has {@code maxFlowMessages}, which counts as a loss. */
+    public boolean offer(QueuedMessage message, int maxFlowMessages) {
+        Flow flow = flowOf(message.envelope());
+        if (flow.messages() >= maxFlowMessages) {
+            flow.recordLoss(Priority.CONGESTED, clock.getAsLong());
             return false;
         }
-        append(flow, envelope, size);
-        if (!flow.isListed) {
-            flow.isListed = true;
-            backlogs.add(flow);
-        }
-        if (bytes > maxBytes) {
-            evict(evicted);
-        }
+        add(flow, message);
         return true;
     }
 
-    /**
-     * Adds a message that takes its turn, but is never dropped and does not count towards the bounds. The caller bounds
-     * such messages by backpressure. A flow must get all its messages from this method, or none.
-     */
-    public void add(Envelope envelope) {
-        Flow flow = flowOf(envelope);
-        flow.isLossless = true;
-        append(flow, envelope, 0);
-    }
-
-    /** Counts a loss against a flow, because its messages are being dropped further on. */
-    public void markCongested(MemberId peer, long group, Lane lane) {
-        Flow flow = flows.get(new Key(peer.value(), group, lane == Lane.MSGAPP));
-        if (flow != null) {
-            flow.isStalled = true;
-            flow.lost(clock.getAsLong());
+    void add(Flow flow, QueuedMessage message) {
+        if (flow.lossScore() > 0) {
+            flow.decayLosses(clock.getAsLong());
         }
-    }
-
-    /** Removes the message whose turn it is; null if there is none. */
-    public @Nullable Envelope poll() {
-        Tier tier = null;
-        for (Tier each : tiers) {
-            if (hasReadyFlow(each) && (tier == null || each.turn < tier.turn)) {
-                tier = each;
+        if (flow.messages() == 0) {
+            flow.backlogStart = sequence;
+            if (flow.key.group() != Envelope.NO_GROUP) {
+                // Otherwise, after one large entry, a group would wait until thousands of others have sent as much.
+                flow.deficit = QUANTUM_BYTES;
             }
         }
-        if (tier == null) {
+        sequence++;
+        flow.add(message);
+        count(flow, 1, message.bytes);
+        schedule(flow);
+    }
+
+    private void count(Flow flow, int messageDelta, long byteDelta) {
+        messages += messageDelta;
+        bytes += byteDelta;
+        if (!flow.key.bulk()) {
+            urgentBytes += byteDelta;
+        }
+    }
+
+    private void schedule(Flow flow) {
+        if (!flow.scheduled && flow.isReady()) {
+            flow.scheduled = true;
+            flow.deficit = QUANTUM_BYTES;
+            rounds[flow.priority.ordinal()].turns.add(flow);
+        }
+    }
+
+    /** Removes the next message. Returns null if no flow is ready. */
+    public @Nullable QueuedMessage poll() {
+        return poll(Integer.MAX_VALUE, true);
+    }
+
+    /** Removes the next message, unless it is larger than {@code maxSize} or is an unwanted bulk message. */
+    @Nullable QueuedMessage poll(int maxSize, boolean bulk) {
+        RoundRobin round = nextRound();
+        if (round == null) {
             return null;
         }
-        Flow flow = tier.flows.remove();
-        flow.isScheduled = false;
-        Envelope next = flow.queue.removeFirst();
-        long size = sizeOf(next);
-        count(flow, -1, size);
-        turn = tier.turn;
-        long written = size - MESSAGE_BYTES + FRAME_BYTES;
-        tier.turn += written * tier.cost;
-        tier.flowTurn = flow.turn;
-        flow.turn += written;
-        schedule(flow);
+        Flow flow = round.turns.element();
+        QueuedMessage message = flow.first();
+        if (message.size() > maxSize || (!bulk && flow.key.bulk())) {
+            return null;
+        }
+        long cost = (long) message.size() + FRAME_BYTES;
+        flow.deficit -= cost;
+        chargeRound(round, cost);
+        if (flow.priority != round.priority) {
+            round.reschedule();
+        }
+        remove(flow, message);
+        return message;
+    }
+
+    /** Returns the ready priority that has had the least service. The urgent one costs nothing, so it always wins. */
+    private @Nullable RoundRobin nextRound() {
+        RoundRobin next = null;
+        for (RoundRobin round : rounds) {
+            if (round.current() != null && (next == null || round.lead < next.lead)) {
+                next = round;
+            }
+        }
         return next;
     }
 
-    /** Flows that have been emptied, held or found congested leave their tier only when they reach its head. */
-    private boolean hasReadyFlow(Tier tier) {
-        for (Flow first = tier.flows.peek(); first != null; first = tier.flows.peek()) {
-            if (first.isReady() && tier.cost >= tierOf(first).cost) {
-                return true;
-            }
-            tier.flows.remove().isScheduled = false;
-            schedule(first);
+    private void chargeRound(RoundRobin served, long cost) {
+        long base = served.lead;
+        for (RoundRobin round : rounds) {
+            round.lead = Math.max(0, round.lead - base);
         }
-        return false;
+        served.lead = cost * served.weight;
     }
 
-    /** Removes all messages, those of each flow in order. */
-    public List<Envelope> drain() {
-        List<Envelope> all = new ArrayList<>(messages);
+    private void remove(Flow flow, QueuedMessage message) {
+        flow.remove(message);
+        count(flow, -1, -message.bytes);
+        if (messages == 0 && heldFlows == 0 && flows.size() > MIN_IDLE_FLOWS) {
+            sweep();
+        }
+    }
+
+    /**
+     * Drops the newest messages of the flows that the {@link DropPolicy} chooses.
+     *
+     * @param targetBytes how much to drop, if possible
+     * @param keptUrgentBytes urgent messages are dropped only while they exceed this in total
+     */
+    public List<QueuedMessage> drop(long targetBytes, long keptUrgentBytes) {
+        long now = clock.getAsLong();
+        List<Flow> victims = new ArrayList<>();
         for (Flow flow : flows.values()) {
-            while (!flow.queue.isEmpty()) {
-                Envelope next = flow.queue.removeFirst();
-                count(flow, -1, sizeOf(next));
-                all.add(next);
+            if (flow.canDropLast()) {
+                flow.decayLosses(now);
+                victims.add(flow);
             }
         }
-        return all;
+        DropPolicy.sort(victims, sequence);
+        List<QueuedMessage> dropped = new ArrayList<>();
+        long maxBytes = bytes - targetBytes;
+        for (Flow flow : victims) {
+            while (bytes > maxBytes && flow.canDropLast() && (flow.key.bulk() || urgentBytes > keptUrgentBytes)) {
+                dropped.add(flow.last());
+                flow.recordLoss(Priority.CONGESTED, now);
+                remove(flow, flow.last());
+            }
+        }
+        return dropped;
     }
 
-    /** How many messages wait. */
-    public int messages() {
-        return messages;
+    /** Removes all messages. Those of each flow are in order. */
+    public List<QueuedMessage> drain() {
+        List<QueuedMessage> drained = new ArrayList<>(messages);
+        for (Flow flow : flows.values()) {
+            while (flow.messages() > 0) {
+                drained.add(flow.first());
+                remove(flow, flow.first());
+            }
+        }
+        return drained;
     }
 
-    /** The bytes that count towards the bound. */
-    public long bytes() {
-        return bytes;
+    /** Demotes a flow whose messages the receiver is dropping. */
+    void markStalled(Key key) {
+        Flow flow = flows.get(key);
+        if (flow != null) {
+            flow.recordLoss(Priority.STALLED, clock.getAsLong());
+        }
     }
 
-    /** Leaves a message's flow out of the turns until it is released. The flow must not be held already. */
+    /** Skips the flow of a message until it is {@linkplain #resume resumed}. The flow must not be held already. */
     Flow hold(Envelope envelope) {
         Flow flow = flowOf(envelope);
-        flow.isHeld = true;
+        flow.held = true;
         heldFlows++;
         return flow;
     }
 
-    void release(Flow flow) {
-        flow.isHeld = false;
+    void resume(Flow flow) {
+        flow.held = false;
         heldFlows--;
         schedule(flow);
     }
 
-    /** Whether a message's flow is neither held nor has messages. */
-    boolean isIdle(Envelope envelope) {
-        Flow flow = flows.get(Key.of(envelope));
-        return flow == null || flow.isIdle();
+    @Nullable Flow find(Key key) {
+        return flows.get(key);
     }
 
-    boolean isIdle() {
-        return heldFlows == 0 && messages == 0;
-    }
-
-    private Flow flowOf(Envelope envelope) {
+    Flow flowOf(Envelope envelope) {
+        if (recent != null && recent.key.matches(envelope)) {
+            return recent;
+        }
         Key key = Key.of(envelope);
         Flow flow = flows.get(key);
         if (flow == null) {
-            forgetIdleFlows();
-            flow = new Flow(key.isData);
+            if (flows.size() > flowsAfterSweep + MIN_IDLE_FLOWS + (bytes >> 10)) {
+                sweep();
+            }
+            flow = new Flow(key);
             flows.put(key, flow);
         }
-        if (flow.isIdle()) {
-            long now = clock.getAsLong();
-            if (!flow.isLossless && now - flow.busySinceNanos > SPARSE_NANOS) {
-                flow.turn = 0;
-            }
-            flow.busySinceNanos = now;
-        }
+        recent = flow;
         return flow;
     }
 
-    /** Idle flows are kept for their turn and their losses, until there are too many. */
-    private void forgetIdleFlows() {
-        if (flows.size() >= sweepAtFlows) {
-            flows.values().removeIf(Flow::isIdle);
-            pruneBacklogs();
-            for (Tier tier : tiers) {
-                tier.flows.removeIf(Flow::isIdle);
-            }
-            sweepAtFlows = flows.size() + Math.max(1, maxBytes / BYTES_PER_IDLE_FLOW);
+    /** Forgets idle flows. The collections are replaced, because they never shrink. */
+    private void sweep() {
+        Map<Key, Flow> active = new HashMap<>();
+        flows.values().stream().filter(flow -> !flow.isIdle()).forEach(flow -> active.put(flow.key, flow));
+        flows = active;
+        flowsAfterSweep = active.size();
+        recent = null;
+        for (RoundRobin round : rounds) {
+            round.turns.removeIf(Flow::isIdle);
+            round.turns = new ArrayDeque<>(round.turns);
         }
     }
 
-    private static long sizeOf(Envelope envelope) {
-        return (long) DecodedSize.weight(envelope.message()) + MESSAGE_BYTES;
+    public int messages() {
+        return messages;
     }
 
-    private long spaceFor(long size) {
-        return Math.min(size, maxBytes / 4);
+    /** Returns the heap that the messages occupy. */
+    public long bytes() {
+        return bytes;
     }
 
-    private boolean hasSpace(Flow flow, long size) {
-        long space = spaceFor(size);
-        long excess = size - space;
-        return flow.queue.size() < maxFlowMessages
-                && flow.bytes + space <= maxBytes / 2
-                && (excess == 0 || excessBytes == 0 || excessBytes + excess <= maxBytes / 2);
-    }
-
-    private void append(Flow flow, Envelope envelope, long size) {
-        flow.queue.add(envelope);
-        flow.hasGrown |= flow.queue.size() > SMALL_FLOW_MESSAGES;
-        count(flow, 1, size);
-        schedule(flow);
-    }
-
-    /** Counts a message that has entered (1) or left (-1) a flow. */
-    private void count(Flow flow, int sign, long size) {
-        messages += sign;
-        if (!flow.isLossless) {
-            flow.bytes += sign * spaceFor(size);
-            bytes += sign * spaceFor(size);
-            excessBytes += sign * (size - spaceFor(size));
-        }
-        if (flow.hasGrown && flow.queue.isEmpty()) {
-            flow.hasGrown = false;
-            flow.queue = new ArrayDeque<>(1);
-        }
-    }
-
-    private Tier tierOf(Flow flow) {
-        if (flow.isCongested) {
-            return flow.isStalled ? stalled : congested;
-        }
-        return flow.isData ? data : urgent;
-    }
-
-    private void schedule(Flow flow) {
-        if (flow.isScheduled || !flow.isReady()) {
-            return;
-        }
-        Tier tier = tierOf(flow);
-        // Neither a tier nor a flow saves up turns while it is idle.
-        tier.turn = Math.max(tier.turn, turn);
-        flow.turn = tier.equals(flow.tier) ? Math.max(flow.turn, tier.flowTurn) : tier.flowTurn;
-        flow.tier = tier;
-        flow.ticket = tickets++;
-        flow.isScheduled = true;
-        tier.flows.add(flow);
-    }
-
-    /** A backlog that may lose messages. The highest penalty is first. */
-    private record Victim(Flow flow, double penalty) implements Comparable<Victim> {
-        private static final Comparator<Victim> ORDER =
-                Comparator.comparingDouble(Victim::penalty).reversed().thenComparingLong(victim -> victim.flow.ticket);
-
-        @Override
-        public int compareTo(Victim other) {
-            return ORDER.compare(this, other);
-        }
-    }
-
-    private void evict(Collection<Envelope> evicted) {
-        long now = clock.getAsLong();
-        pruneBacklogs();
-        PriorityQueue<Victim> victims = new PriorityQueue<>(backlogs.stream()
-                .map(flow -> new Victim(flow, flow.lossesAt(now) + ageSeconds(flow, now)))
-                .toList());
-        while (bytes > maxBytes - maxBytes / EVICTED_FRACTION) {
-            Flow flow = victims.element().flow;
-            Envelope newest = flow.queue.removeLast();
-            count(flow, -1, sizeOf(newest));
-            flow.lost(now);
-            evicted.add(newest);
-            if (flow.bytes == 0) {
-                victims.remove();
-            }
-        }
-    }
-
-    private void pruneBacklogs() {
-        backlogs.forEach(flow -> flow.isListed = flow.bytes > 0);
-        backlogs.removeIf(flow -> !flow.isListed);
-    }
-
-    /** The age that counts against a backlog. */
-    private double ageSeconds(Flow flow, long nowNanos) {
-        if (flow.bytes < bytes / backlogs.size() / 2) {
-            return 0;
-        }
-        // Turns go by bytes, so messages above the average size have to wait longer through no fault of theirs.
-        double relativeSize = (double) flow.bytes / flow.queue.size() * messages / bytes;
-        // At least 1 ns, so that a large backlog is ahead of a small one however coarse the clock is.
-        return Math.max(1, nowNanos - flow.busySinceNanos) / 1e9 / Math.max(1, relativeSize);
-    }
-
-    @Override
-    public String toString() {
-        return messages + " messages of " + bytes + " bytes";
+    long urgentBytes() {
+        return urgentBytes;
     }
 }

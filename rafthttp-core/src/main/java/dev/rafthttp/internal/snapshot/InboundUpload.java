@@ -7,9 +7,9 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
 import dev.rafthttp.SnapshotProgress.RetryReason;
 import dev.rafthttp.SnapshotProgress.State;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
@@ -214,7 +214,7 @@ final class InboundUpload {
     }
 
     private int maxPartBytes() {
-        return UploadRequest.maxPartBytes(environment.received().maxBytes());
+        return UploadRequest.maxPartBytes(environment.memory().maxBytes() / 2);
     }
 
     // Parts.
@@ -310,8 +310,8 @@ final class InboundUpload {
     /** On another thread, which has the file from now on. */
     private void handOver() {
         // Not the share of the sender's streams: without TLS, anybody can upload in its name.
-        MemoryBudget.Charge charge =
-                environment.received().shareOf(Optional.empty()).open();
+        Quota.Charge charge =
+                environment.memory().requests().of(Optional.empty()).open();
         StagedSnapshot staged = staging.get();
         CompletionStage<Void> outcome;
         try {
@@ -336,17 +336,17 @@ final class InboundUpload {
     }
 
     /** Splits the content into the message and a durable file with the snapshot data. */
-    private Message extract(MemoryBudget.Charge charge, Path taken) throws IOException {
+    private Message extract(Quota.Charge charge, Path taken) throws IOException {
         long end = file.length() - Long.BYTES;
         long bytes = end < 0 ? -1 : file.readBefore(file.length(), Long.BYTES).getLong();
-        int limit = environment.config().limits().postBytes();
+        int limit = environment.config().maxMessageBytes();
         if (bytes < 0 || bytes > Math.min(limit, end)) {
             throw new SnapshotRejectedException(
                     Refusal.SNAPSHOT_NO_MESSAGE,
                     "a message of " + Long.toUnsignedString(bytes) + " bytes in an upload of " + file.length()
                             + ", with a limit of " + limit);
         }
-        charge.cover(bytes);
+        charge.reserve(bytes);
         Message message = parse(UnsafeByteOperations.unsafeWrap(file.readBefore(end, (int) bytes)), charge);
         try {
             // Until the long sync is over, a crash loses nothing.
@@ -366,11 +366,10 @@ final class InboundUpload {
         return message;
     }
 
-    private Message parse(ByteString encoded, MemoryBudget.Charge charge) throws SnapshotRejectedException {
+    private Message parse(ByteString encoded, Quota.Charge charge) throws SnapshotRejectedException {
         Message message;
         try {
-            message = SnapshotMessages.parse(
-                    encoded, environment.config().limits().postBytes(), charge);
+            message = SnapshotMessages.parse(encoded, environment.config().maxMessageBytes(), charge);
         } catch (IOException | FrameTooLargeException e) {
             throw new SnapshotRejectedException(Refusal.SNAPSHOT_NO_MESSAGE, String.valueOf(e.getMessage()));
         }

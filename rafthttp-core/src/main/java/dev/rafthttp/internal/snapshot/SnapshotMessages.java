@@ -1,11 +1,9 @@
 package dev.rafthttp.internal.snapshot;
 
 import com.google.protobuf.ByteString;
-import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
@@ -23,8 +21,8 @@ public final class SnapshotMessages {
      * @throws FrameTooLargeException if the decoded message would be too large
      * @throws MemoryLimitException if there is no memory for it now
      */
-    public static Message parse(ByteString encoded, int limit, MemoryBudget.Charge charge) throws IOException {
-        charge.cover(DecodedSize.of(Message.getDescriptor(), encoded, 0, new FrameLimits(limit).maxDecodedBytes()));
+    public static Message parse(ByteString encoded, int limit, Quota.Charge charge) throws IOException {
+        charge.reserve(Messages.heapBytesToParse(encoded, limit));
         return Messages.parse(encoded);
     }
 }

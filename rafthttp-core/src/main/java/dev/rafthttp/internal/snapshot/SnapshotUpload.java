@@ -111,8 +111,8 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         this.fallback = fallback;
         // The buffer holds the parts in flight and the next one.
         int bufferParts = UploadRequest.MAX_PARTS + 1;
-        int maxPartBytes = UploadRequest.partBytes(
-                pacing.bufferBytes(environment.received().maxBytes()) / bufferParts);
+        int maxPartBytes =
+                UploadRequest.partBytes(pacing.bufferBytes(environment.memory().maxBytes() / 2) / bufferParts);
         owner = new LimitedExecutor(environment.executor(), 1);
         buffer = new UploadBuffer(message, data, bufferParts * maxPartBytes);
         window = new UploadWindow(maxPartBytes);

@@ -97,7 +97,7 @@ public final class Uploads {
 
     /** The largest body of a part. */
     public int maxPartBytes() {
-        return UploadRequest.maxPartBytes(environment.received().maxBytes());
+        return UploadRequest.maxPartBytes(environment.memory().maxBytes() / 2);
     }
 
     /** Whether a peer has an upload with an ID, so that the body of a part is worth reading. */

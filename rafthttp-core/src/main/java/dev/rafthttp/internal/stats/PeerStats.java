@@ -17,6 +17,7 @@ import dev.rafthttp.SnapshotProgress;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.error.Reopening;
 import dev.rafthttp.internal.relay.RefusalResponse;
@@ -149,15 +150,20 @@ public class PeerStats {
 
     /** A message to the peer is dropped. A group gets its own report, or all groups would take the peer for unreachable. */
     public void dropped(Lane lane, long group, Message m, DropReason reason) {
-        dropped(lane, group, m, reason, reason.label());
+        dropped(
+                lane,
+                group,
+                m,
+                reason,
+                reason.label(),
+                lane == Lane.PIPELINE && (reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE));
     }
 
-    private void dropped(Lane lane, long group, Message m, DropReason reason, String cause) {
+    private void dropped(Lane lane, long group, Message m, DropReason reason, String cause, boolean isPostsEnd) {
         boolean isInGroup = group != Envelope.NO_GROUP;
         counters(lane).dropped(reason);
         listeners.tell(each -> each.dropped(Direction.OUTBOUND, lane, group, m.getType(), reason));
-        boolean isPostsEnd =
-                lane == Lane.PIPELINE && (reason == DropReason.REFUSED || reason == DropReason.UNREACHABLE);
+
         if (m.getType() == MessageType.MsgSnap && !isPostsEnd) {
             snapshotFailed(group, m, cause);
         }
@@ -186,7 +192,7 @@ public class PeerStats {
         String cause = dropLog.tooLarge(lane, envelope, limit, isPeersLimit);
         listeners.tell(
                 each -> each.tooLarge(envelope.group(), envelope.message().getType(), cause));
-        dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, cause);
+        dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, cause, false);
     }
 
     /** The peer has dropped messages of a group from its backlog, and has counted them itself. */
@@ -333,6 +339,8 @@ public class PeerStats {
     public void postRefused(long group, Message m, RaftTransportException cause) {
         if (cause.getCause() instanceof RefusalResponse response && !response.isDefinite()) {
             inDoubt(Lane.PIPELINE, 1);
+        } else if (cause instanceof FrameTooLargeException) {
+            dropped(Lane.PIPELINE, group, m, DropReason.TOO_LARGE, DropReason.TOO_LARGE.label(), true);
         } else {
             dropped(Lane.PIPELINE, group, m, DropReason.REFUSED);
         }

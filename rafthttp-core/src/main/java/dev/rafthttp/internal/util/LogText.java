@@ -2,6 +2,7 @@ package dev.rafthttp.internal.util;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.raftpb.MessageType;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +51,17 @@ public final class LogText {
         return type + ofGroup(group);
     }
 
-    /** A blank and {@code of group 7}; empty for no group. */
+    /** Formats a number of bytes with a binary unit, such as {@code 1.5 MiB}. */
+    public static String size(long bytes) {
+        if (bytes < 1 << 10) {
+            return bytes + " B";
+        }
+        int unit = Math.min(3, (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes)) / 10);
+        String number = String.format(Locale.ROOT, "%.1f", bytes / (double) (1L << (10 * unit)));
+        return number.replace(".0", "") + " " + "KMG".charAt(unit - 1) + "iB";
+    }
+
+    /** Returns a suffix such as {@code " of group 7"}, or an empty string outside of groups. */
     public static String ofGroup(long group) {
         return group == Envelope.NO_GROUP ? "" : " of group " + Long.toUnsignedString(group);
     }

@@ -9,7 +9,7 @@ import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.testkit.Seed;
@@ -60,7 +60,7 @@ class BlockDecoderTest {
 
     @AfterEach
     void checkThatAllIsFreed() {
-        assertThat(budget.bytes()).isZero();
+        assertThat(budget.usedBytes()).isZero();
         assertThat(deflate.nativeBytes()).isZero();
     }
 
@@ -141,15 +141,11 @@ class BlockDecoderTest {
         use(true, true);
         ByteBuffer in = ByteBuffer.wrap(join(compressed(List.of(message(0, 100), message(1, 20_000)))));
         try (BlockDecoder decoder = decoder(budget)) {
-            decoder.decode(in, sink);
+            decoder.decode(in, onEventLoop());
             assertThat(received).hasSize(1);
-            assertThat(decoder.hasYielded()).isTrue();
-            assertThat(decoder.dueBytes(0)).isGreaterThan(BlockHeader.MAX_FRAME_BYTES);
 
             decoder.decode(in, sink);
             assertThat(received).hasSize(2);
-            assertThat(decoder.hasYielded()).isFalse();
-            assertThat(decoder.dueBytes(0)).isZero();
         }
     }
 
@@ -158,9 +154,8 @@ class BlockDecoderTest {
         use(true, true);
         ByteBuffer in = ByteBuffer.wrap(join(compressed(messages(20, 15_000))));
         try (BlockDecoder decoder = decoder(budget)) {
-            decoder.decode(in, sink);
+            decoder.decode(in, onEventLoop());
 
-            assertThat(decoder.hasYielded()).isTrue();
             assertThat(received).hasSize(9);
         }
     }
@@ -169,30 +164,21 @@ class BlockDecoderTest {
     void shouldYieldBeforeItParsesWhenAPlainBlockCompletesALargeMessage() {
         ByteBuffer in = ByteBuffer.wrap(join(blocks(messages(1, 500_000), 1)));
         try (BlockDecoder decoder = decoder(budget)) {
-            decoder.decode(in, sink);
+            decoder.decode(in, onEventLoop());
 
-            assertThat(decoder.hasYielded()).isTrue();
             assertThat(received).isEmpty();
         }
     }
 
     @Test
-    void shouldRefuseABlockBeforeItIsDecompressedWhenTheBudgetHasNoSpace() {
-        use(true, true);
-        ByteBuffer in = ByteBuffer.wrap(join(compressed(messages(1, 20_000))));
-        try (BlockDecoder decoder = decoder(new MemoryBudget(1))) {
-            assertThatThrownBy(() -> feed(decoder, in)).isInstanceOf(MemoryLimitException.class);
-        }
-    }
-
-    @Test
-    void shouldGiveItsBudgetBackWhenOnlySmallBlocksFollowALargeOne() {
-        List<Message> sent = new ArrayList<>(messages(40, 10));
-        sent.add(0, message(0, 200_000));
+    void shouldChargeLargeBlockOnlyWhileItIsIncomplete() {
+        byte[] stream = join(blocks(messages(1, 100_000), 1));
         try (BlockDecoder decoder = decoder(budget)) {
-            feed(decoder, ByteBuffer.wrap(join(blocks(sent, 1))));
+            feed(decoder, ByteBuffer.wrap(stream, 0, 50_000));
+            assertThat(budget.usedBytes()).isGreaterThan(100_000);
 
-            assertThat(budget.bytes()).isZero();
+            feed(decoder, ByteBuffer.wrap(stream, 50_000, stream.length - 50_000));
+            assertThat(budget.usedBytes()).isZero();
         }
     }
 
@@ -267,7 +253,7 @@ class BlockDecoderTest {
         List<byte[]> blocks = new ArrayList<>();
         FrameBuffer batch = new FrameBuffer();
         MessageEncoder frames = new MessageEncoder();
-        try (BlockEncoder encoder = new BlockEncoder(hasChecksums, compression)) {
+        try (BlockEncoder encoder = new BlockEncoder(hasChecksums, compression, MemoryBudget.unlimited())) {
             for (int from = 0; from < messages.size(); from += perBatch) {
                 messages.subList(from, Math.min(from + perBatch, messages.size()))
                         .forEach(message -> frames.encode(message, batch));
@@ -292,7 +278,24 @@ class BlockDecoderTest {
 
     private BlockDecoder decoder(MemoryBudget of) {
         return new BlockDecoder(
-                new MessageDecoder(FrameLimits.DEFAULT, of), hasChecksums, compression, of, () -> mismatches++);
+                new MessageDecoder(FrameLimits.DEFAULT), hasChecksums, compression, of, () -> mismatches++);
+    }
+
+    private FrameDecoder.FrameSink onEventLoop() {
+        return new FrameDecoder.FrameSink() {
+            @Override
+            public boolean message(Message message, int encodedBytes) {
+                return sink.message(message, encodedBytes);
+            }
+
+            @Override
+            public void linkHeartbeat() {}
+
+            @Override
+            public boolean allowLongStep() {
+                return false;
+            }
+        };
     }
 
     private void decode(byte[] stream) {
@@ -306,7 +309,7 @@ class BlockDecoderTest {
         do {
             isPaused = false;
             decoder.decode(in, sink);
-        } while (isPaused || decoder.hasYielded());
+        } while (isPaused);
         if (in.hasRemaining()) {
             throw new AssertionError(in.remaining() + " bytes were left");
         }

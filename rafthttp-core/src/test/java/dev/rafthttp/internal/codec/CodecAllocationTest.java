@@ -82,7 +82,7 @@ class CodecAllocationTest {
         ByteBuffer input = ByteBuffer.wrap(stream);
         long least = Allocation.of(() -> messages.forEach(new Rebuilder()::rebuild));
 
-        MsgAppV2Decoder decoder = new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        MsgAppV2Decoder decoder = new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT);
         Runnable decoding = () -> {
             for (int start = 0; start < stream.length; start += INPUT_BYTES) {
                 decoder.decode(
@@ -106,7 +106,7 @@ class CodecAllocationTest {
         int inBatch = 0;
         for (Message message : messages) {
             encoder.encode(message, buffer);
-            if (++inBatch == batch || buffer.isFull()) {
+            if (++inBatch == batch || buffer.size() >= FrameBuffer.BATCH_BYTES) {
                 take(buffer);
                 inBatch = 0;
             }

@@ -9,7 +9,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -132,17 +131,5 @@ class CutStreamTest {
         decoder.decode(ByteBuffer.wrap(capture.bytes(), start, capture.bytes().length - start), sink);
         assertThat(decoder.isAtFrameBoundary()).isTrue();
         return sink.frames();
-    }
-
-    @Test
-    void shouldSayHowMuchItWillParseWhenTheNextBytesCompleteAMessage() {
-        try (MessageDecoder decoder = new MessageDecoder(new FrameLimits(1 << 20), MemoryBudget.unlimited())) {
-            assertThat(decoder.dueBytes(1_000)).isZero();
-
-            decoder.decode(ByteBuffer.allocate(Long.BYTES + 990).putLong(0, 1_000), new RecordingSink());
-
-            assertThat(decoder.dueBytes(9)).isZero();
-            assertThat(decoder.dueBytes(10)).isEqualTo(990);
-        }
     }
 }

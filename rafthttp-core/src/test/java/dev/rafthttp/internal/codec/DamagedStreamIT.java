@@ -42,11 +42,7 @@ class DamagedStreamIT {
         for (int i = 0; i < STREAMS; i++) {
             long seed = Seed.or(i);
             RandomMessages messages = new RandomMessages(seed);
-            damage(
-                    seed,
-                    messages::next,
-                    new MessageEncoder(),
-                    () -> new MessageDecoder(LIMITS, MemoryBudget.unlimited()));
+            damage(seed, messages::next, new MessageEncoder(), () -> new MessageDecoder(LIMITS));
         }
         assertBothOutcomesOccurred();
     }
@@ -60,7 +56,7 @@ class DamagedStreamIT {
                     seed,
                     messages::next,
                     new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT),
-                    () -> new MsgAppV2Decoder(FOLLOWER, LEADER, LIMITS, MemoryBudget.unlimited()));
+                    () -> new MsgAppV2Decoder(FOLLOWER, LEADER, LIMITS));
         }
         assertBothOutcomesOccurred();
     }

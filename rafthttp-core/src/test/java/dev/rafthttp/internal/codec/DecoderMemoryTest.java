@@ -29,7 +29,7 @@ class DecoderMemoryTest {
     private static final String BODY = HexFormat.of().toHexDigits((long) ANNOUNCED);
 
     private static final String ENTRIES =
-            HexFormat.of().toHexDigits(LIMITS.maxDecodedBytes() / DecodedSize.ENTRY_BYTES);
+            HexFormat.of().toHexDigits(LIMITS.maxDecodedBytes() / MessageSize.ENTRY_BYTES);
 
     @Test
     void shouldAllocateLittleWhenMessageIsAnnouncedButHardlyArrives() {
@@ -130,11 +130,11 @@ class DecoderMemoryTest {
     }
 
     private static MessageDecoder newMessageDecoder() {
-        return new MessageDecoder(LIMITS, MemoryBudget.unlimited());
+        return new MessageDecoder(LIMITS);
     }
 
     private static MsgAppV2Decoder newMsgAppV2Decoder() {
-        return new MsgAppV2Decoder(2, 1, LIMITS, MemoryBudget.unlimited());
+        return new MsgAppV2Decoder(2, 1, LIMITS);
     }
 
     /** The program of a JVM whose heap is only a little larger than what arrives. */

@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,9 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DecodingBudgetTest {
     private static final int MIB = 1 << 20;
     private static final FrameLimits LIMITS = new FrameLimits(8 * MIB);
-    private static final long BUDGET = 12L * MIB;
 
-    private final MemoryBudget budget = new MemoryBudget(BUDGET);
     private final RecordingSink sink = new RecordingSink();
 
     /**
@@ -37,7 +34,7 @@ class DecodingBudgetTest {
     @ValueSource(strings = {"", "a00601"})
     void shouldStopBeforeTheEntriesOfAFrameBecomeMoreThanTheLimit(String entry) {
         byte[] one = bytes("%016x%s".formatted(entry.length() / 2, entry));
-        MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS, MemoryBudget.unlimited());
+        MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS);
         decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(200_000))), sink);
 
         long allocated = Allocation.of(() -> assertThatThrownBy(() -> {
@@ -46,7 +43,7 @@ class DecodingBudgetTest {
                     }
                 })
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessageContaining("more than the limit of 16777216 bytes"));
+                .hasMessageContaining("limit of " + LIMITS.maxDecodedBytes() + " bytes"));
 
         assertThat(sink.frames()).isEmpty();
         // With the buffers, arrays that were too small, and builders.
@@ -55,11 +52,11 @@ class DecodingBudgetTest {
 
     @Test
     void shouldRefuseMoreEntriesThanTheLimitHasSpaceForWhenTheyAreAnnounced() {
-        MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS, budget);
+        MsgAppV2Decoder decoder = new MsgAppV2Decoder(2, 1, LIMITS);
 
         assertThatThrownBy(() -> decoder.decode(ByteBuffer.wrap(bytes("01%016x".formatted(1_000_000))), sink))
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessage("1000000 entries at offset 1 are above the limit of 16777216 bytes for a decoded frame");
+                .hasMessage("1000000 entries at offset 1 are above the limit of 16842752 bytes for a decoded frame");
     }
 
     @Test
@@ -69,43 +66,16 @@ class DecodingBudgetTest {
             body.write(0x3a);
             body.write(0);
         }
-        FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
+        FrameDecoder decoder = new MessageDecoder(LIMITS);
 
         assertThatThrownBy(() -> decoder.decode(frame(body.toByteString()), sink))
                 .isInstanceOf(FrameTooLargeException.class)
-                .hasMessageContaining("more than the limit of 16777216 bytes");
-        decoder.close();
-        assertThat(budget.bytes()).isZero();
-    }
-
-    @Test
-    void shouldRefuseTheFirstBodyForWhichAllOthersLeaveNoSpace() {
-        List<FrameDecoder> waiting = new ArrayList<>();
-        for (int i = 0; i < 5; i++) {
-            FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
-            decoder.decode(begin(4 * MIB, MIB), sink);
-            waiting.add(decoder);
-        }
-        assertThat(budget.bytes()).isBetween(5L * MIB, BUDGET);
-        FrameDecoder last = new MessageDecoder(LIMITS, budget);
-
-        assertThatThrownBy(() -> last.decode(begin(4 * MIB, 2 * MIB), sink))
-                .isInstanceOf(MemoryLimitException.class)
-                .hasMessageMatching(
-                        "memory limit exceeded, \\d+ more bytes do not fit: all that is being received has \\d+ of at most 12582912 bytes");
-        // A small message needs no budget.
-        new MessageDecoder(LIMITS, budget)
-                .decode(frame(Message.newBuilder().setTerm(1).build().toByteString()), sink);
-        assertThat(sink.messages()).hasSize(1);
-
-        last.close();
-        waiting.forEach(FrameDecoder::close);
-        assertThat(budget.bytes()).isZero();
+                .hasMessageContaining("limit of " + LIMITS.maxDecodedBytes() + " bytes");
     }
 
     @Test
     void shouldNotAddUpLinkHeartbeatsWhenTheyHaveMoreFieldsThanEtcds() {
-        FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
+        FrameDecoder decoder = new MessageDecoder(LIMITS);
         ByteString heartbeat = Message.newBuilder()
                 .setType(MessageType.MsgHeartbeat)
                 .setContext(ByteString.copyFrom(new byte[MIB]))
@@ -117,77 +87,67 @@ class DecodingBudgetTest {
         }
 
         assertThat(sink.linkHeartbeats()).isEqualTo(20);
-        assertThat(budget.bytes()).isZero();
     }
 
-    @Test
-    void shouldGiveBackTheSpaceOfAMessageWhenTheSinkHasTakenIt() {
-        FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldResumeWhenMemoryOrTimeIsDenied(boolean msgApp) {
+        Message.Builder builder =
+                Message.newBuilder().setType(MessageType.MsgApp).setFrom(1).setTo(2);
+        for (int size : List.of(10, 30_000, MIB, 10)) {
+            builder.addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[size])));
+        }
+        Message message = builder.build();
+        FrameBuffer encoded = new FrameBuffer();
+        (msgApp ? new MsgAppV2Encoder(1, 2, LIMITS) : new MessageEncoder()).encode(message, encoded);
+        FrameDecoder decoder = msgApp ? new MsgAppV2Decoder(2, 1, LIMITS) : new MessageDecoder(LIMITS);
+        DenyingSink denying = new DenyingSink();
 
-        decoder.decode(frame(large()), sink);
+        for (ByteBuffer piece = encoded.next(); piece != null; piece = encoded.next()) {
+            do {
+                denying.denied = false;
+                decoder.decode(piece, denying);
+            } while (denying.denied);
+            assertThat(piece.hasRemaining()).isFalse();
+        }
 
-        assertThat(sink.messages()).hasSize(1);
-        assertThat(budget.bytes()).isZero();
+        assertThat(sink.messages()).singleElement().matches(decoded -> MessageValues.areEqual(message, decoded));
+        assertThat(denying.reserved).isBetween((long) message.getSerializedSize(), MessageSize.heapBytes(message));
+        assertThat(denying.allowsLongSteps).isTrue();
     }
 
-    @Test
-    void shouldKeepTheSpaceOfAMessageUntilTheSinkThatHeldItIsReadOn() {
-        FrameDecoder decoder = new MessageDecoder(LIMITS, budget);
-        ByteBuffer two = ByteBuffer.allocate(2 * (Long.BYTES + large().size()));
-        two.put(frame(large())).put(frame(large())).flip();
-        FrameDecoder.FrameSink holding = new FrameDecoder.FrameSink() {
-            @Override
-            public boolean message(Message message, int encodedBytes) {
-                return false;
-            }
+    /** Denies each request the first time. */
+    private final class DenyingSink implements FrameDecoder.FrameSink {
+        private long reserved;
+        private boolean allowsLongSteps;
+        private boolean denied;
 
-            @Override
-            public void linkHeartbeat() {
-                throw new AssertionError("there is none");
-            }
-        };
+        @Override
+        public boolean reserve(long totalBytes) {
+            denied = totalBytes > reserved;
+            reserved = Math.max(reserved, totalBytes);
+            return !denied;
+        }
 
-        decoder.decode(two, holding);
-        assertThat(two.hasRemaining()).isTrue();
-        assertThat(budget.bytes()).isGreaterThanOrEqualTo(large().size() - MemoryBudget.FREE_BYTES);
+        @Override
+        public boolean allowLongStep() {
+            denied = !allowsLongSteps;
+            allowsLongSteps = true;
+            return !denied;
+        }
 
-        decoder.decode(two, sink);
-        assertThat(sink.messages()).hasSize(1);
-        assertThat(budget.bytes()).isZero();
-    }
+        @Override
+        public boolean message(Message message, int encodedBytes) {
+            return sink.message(message, encodedBytes);
+        }
 
-    @Test
-    void shouldGiveBackTheSpaceOfAMessageThatIsHeldWhenTheDecoderIsClosed() {
-        FrameDecoder decoder = new MsgAppV2Decoder(2, 1, LIMITS, budget);
-        ByteString body = large();
-        ByteBuffer cut = ByteBuffer.allocate(1 + Long.BYTES + body.size() / 2);
-        cut.put((byte) 2)
-                .putLong(body.size())
-                .put(body.substring(0, body.size() / 2).asReadOnlyByteBuffer());
-        decoder.decode(cut.flip(), sink);
-        assertThat(budget.bytes()).isPositive();
-
-        decoder.close();
-
-        assertThat(budget.bytes()).isZero();
-    }
-
-    private static ByteString large() {
-        return Message.newBuilder()
-                .setType(MessageType.MsgApp)
-                .addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[MIB])))
-                .build()
-                .toByteString();
+        @Override
+        public void linkHeartbeat() {}
     }
 
     private static ByteBuffer frame(ByteString body) {
         ByteBuffer frame = ByteBuffer.allocate(Long.BYTES + body.size());
         return frame.putLong(body.size()).put(body.asReadOnlyByteBuffer()).flip();
-    }
-
-    /** The beginning of a frame that never ends. */
-    private static ByteBuffer begin(int announced, int arrived) {
-        return ByteBuffer.allocate(Long.BYTES + arrived).putLong(0, announced);
     }
 
     private static byte[] bytes(String hex) {

@@ -21,7 +21,7 @@ class FrameBufferTest {
     @Test
     void shouldHaveNothingWhenNew() {
         assertThat(buffer.size()).isZero();
-        assertThat(buffer.isFull()).isFalse();
+        assertThat(buffer.size() >= FrameBuffer.BATCH_BYTES).isFalse();
         assertThat(buffer.next()).isNull();
     }
 
@@ -139,7 +139,9 @@ class FrameBufferTest {
     void shouldBeFullBeforeASecondArrayIsNeededWhenFramesAreSmall() {
         Entry entry = Entry.newBuilder().setData(data(128)).build();
         for (int batch = 0; batch < 1000; batch++) {
-            for (int i = batch % 7 == 0 ? Integer.MAX_VALUE : batch % 100; i >= 0 && !buffer.isFull(); i--) {
+            for (int i = batch % 7 == 0 ? Integer.MAX_VALUE : batch % 100;
+                    i >= 0 && buffer.size() < FrameBuffer.BATCH_BYTES;
+                    i--) {
                 putEntry(entry);
             }
             assertThat(pieces()).as("pieces of batch %d", batch).hasSize(1);
@@ -151,7 +153,7 @@ class FrameBufferTest {
     void shouldBeFullWhenOneEntryIsLarge() {
         putEntry(Entry.newBuilder().setData(data(FrameBuffer.ARRAY_BYTES)).build());
 
-        assertThat(buffer.isFull()).isTrue();
+        assertThat(buffer.size() >= FrameBuffer.BATCH_BYTES).isTrue();
     }
 
     @Test
@@ -163,7 +165,7 @@ class FrameBufferTest {
         buffer.clear();
 
         assertThat(buffer.size()).isZero();
-        assertThat(buffer.isFull()).isFalse();
+        assertThat(buffer.size() >= FrameBuffer.BATCH_BYTES).isFalse();
         assertThat(buffer.next()).isNull();
         buffer.putByte(2);
         assertThat(pieces()).containsExactly(ByteString.fromHex("02"));
@@ -199,29 +201,6 @@ class FrameBufferTest {
         batch.run();
 
         assertThat(Allocation.of(batch)).isLessThan(FrameBuffer.ARRAY_BYTES / 8);
-
-        buffer.putByte(1);
-        writeAll();
-        assertThat(Allocation.of(batch)).isGreaterThan(2L * FrameBuffer.ARRAY_BYTES);
-    }
-
-    @Test
-    void shouldKeepNoMoreArraysThanItMayWhenABatchNeedsMore() {
-        Entry middling = Entry.newBuilder().setData(data(30_000)).build();
-        int size = middling.getSerializedSize();
-        int tooMany = 2 * FrameBuffer.MOST_KEPT_ARRAYS;
-        Runnable batch = () -> {
-            // Two to an array.
-            for (int i = 0; i < 2 * tooMany; i++) {
-                buffer.putEntry(middling, size);
-            }
-            writeAll();
-        };
-        batch.run();
-        batch.run();
-
-        assertThat(Allocation.of(batch))
-                .isGreaterThan((long) (tooMany - FrameBuffer.MOST_KEPT_ARRAYS) * FrameBuffer.ARRAY_BYTES);
     }
 
     private void writeAll() {

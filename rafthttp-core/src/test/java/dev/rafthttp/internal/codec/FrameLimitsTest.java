@@ -3,7 +3,7 @@ package dev.rafthttp.internal.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rafthttp.HeapLimits;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -12,7 +12,8 @@ class FrameLimitsTest {
 
     @Test
     void shouldFollowFromTheHeapWhenNotGiven() {
-        assertThat(FrameLimits.DEFAULT.maxFrameBytes()).isEqualTo(HeapLimits.OF_JVM.messageBytes());
+        assertThat(FrameLimits.DEFAULT.maxFrameBytes())
+                .isEqualTo(MemoryBudget.ofProcess().maxMessageBytes());
     }
 
     @ParameterizedTest

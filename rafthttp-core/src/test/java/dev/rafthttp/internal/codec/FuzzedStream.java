@@ -8,13 +8,12 @@ import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.codec.RecordingSink.Frame;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.RandomChunks;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,20 +24,18 @@ import org.jspecify.annotations.Nullable;
  *   <li>it fails as documented, or not at all;
  *   <li>it delivers the same, and fails the same, wherever the bytes are cut;
  *   <li>under tighter limits it delivers the same up to where they end the stream;
- *   <li>it never takes more than its budget, and gives all of it back;
- *   <li>what it delivers can be encoded, and is then decoded to an equal message.
+ *      <li>what it delivers can be encoded, and is then decoded to an equal message.
  * </ul>
  */
 final class FuzzedStream {
-    /** Four times what {@link DecodedSize} says of the worst input, which is decoded four times. */
+    /** Four times what {@link MessageSize} says of the worst input, which is decoded four times. */
     static final int ALLOCATED_PER_BYTE = 2_000;
 
     private static final FrameLimits WIDE = new FrameLimits(1 << 20);
-    private static final long WIDE_BUDGET = 64L << 20;
-    private static final FrameLimits TIGHT = new FrameLimits(512);
-    private static final long TIGHT_BUDGET = 128 << 10;
 
-    private final BiFunction<FrameLimits, MemoryBudget, FrameDecoder> newDecoder;
+    private static final FrameLimits TIGHT = new FrameLimits(512);
+
+    private final Function<FrameLimits, FrameDecoder> newDecoder;
     private final Supplier<FrameEncoder> newEncoder;
 
     /** Used again for every input, as a stream's writer does for every batch. */
@@ -56,18 +53,18 @@ final class FuzzedStream {
         }
     }
 
-    FuzzedStream(BiFunction<FrameLimits, MemoryBudget, FrameDecoder> newDecoder, Supplier<FrameEncoder> newEncoder) {
+    FuzzedStream(Function<FrameLimits, FrameDecoder> newDecoder, Supplier<FrameEncoder> newEncoder) {
         this.newDecoder = newDecoder;
         this.newEncoder = newEncoder;
     }
 
     void check(byte[] input) {
-        Outcome whole = decode(input, WIDE, WIDE_BUDGET, false);
-        Outcome cut = decode(input, WIDE, WIDE_BUDGET, true);
+        Outcome whole = decode(input, WIDE, false);
+        Outcome cut = decode(input, WIDE, true);
         if (!cut.isLike(whole)) {
             throw new AssertionError("whole: " + whole + "\ncut: " + cut);
         }
-        Outcome tight = decode(input, TIGHT, TIGHT_BUDGET, true);
+        Outcome tight = decode(input, TIGHT, true);
         int delivered = tight.frames.size();
         if (tight.error == null
                 ? !tight.isLike(whole)
@@ -77,9 +74,9 @@ final class FuzzedStream {
         encodeAndDecode(whole.frames);
     }
 
-    private Outcome decode(byte[] input, FrameLimits limits, long maxBytes, boolean isCut) {
-        MemoryBudget budget = new MemoryBudget(maxBytes);
-        FrameDecoder decoder = newDecoder.apply(limits, budget);
+    private Outcome decode(byte[] input, FrameLimits limits, boolean isCut) {
+
+        FrameDecoder decoder = newDecoder.apply(limits);
         RecordingSink sink = new RecordingSink();
         RaftTransportException error = null;
         boolean isAtBoundary = false;
@@ -91,13 +88,10 @@ final class FuzzedStream {
             }
             isAtBoundary = decoder.isAtFrameBoundary();
             assertThat(decoder.offset()).isEqualTo(input.length);
-        } catch (CorruptFrameException | FrameTooLargeException | MemoryLimitException documented) {
+        } catch (CorruptFrameException | FrameTooLargeException documented) {
             error = documented;
         }
-        decoder.close();
-        if (budget.bytes() != 0) {
-            throw new AssertionError("the decoder is closed and keeps " + budget.bytes() + " bytes of its budget");
-        }
+
         return new Outcome(sink.frames(), error, isAtBoundary);
     }
 
@@ -127,7 +121,7 @@ final class FuzzedStream {
 
     private void encodeAndDecode(List<Frame> frames) {
         FrameEncoder encoder = newEncoder.get();
-        FrameDecoder decoder = newDecoder.apply(WIDE, new MemoryBudget(WIDE_BUDGET));
+        FrameDecoder decoder = newDecoder.apply(WIDE);
         RecordingSink sink = new RecordingSink();
         for (Frame frame : frames) {
             if (frame.isLinkHeartbeat()) {

@@ -80,8 +80,8 @@ final class GoldenCapture {
     /** As the member that read the capture had it. */
     FrameDecoder newDecoder() {
         return isMsgAppV2()
-                ? new MsgAppV2Decoder(id("remote"), id("local"), FrameLimits.DEFAULT, MemoryBudget.unlimited())
-                : new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+                ? new MsgAppV2Decoder(id("remote"), id("local"), FrameLimits.DEFAULT)
+                : new MessageDecoder(FrameLimits.DEFAULT);
     }
 
     /** The end of each frame, found without the decoder under test. */

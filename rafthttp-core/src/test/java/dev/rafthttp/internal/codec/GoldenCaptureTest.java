@@ -85,7 +85,7 @@ class GoldenCaptureTest {
     void shouldKeepMessageAndSnapshotDataWhenSnapshot(GoldenCapture capture) {
         int snapshotDataBytes = capture.json().get("databaseBytes").getAsInt();
         int frameBytes = capture.bytes().length - snapshotDataBytes;
-        MessageDecoder decoder = new MessageDecoder(new FrameLimits(64 << 20), MemoryBudget.unlimited());
+        MessageDecoder decoder = new MessageDecoder(new FrameLimits(64 << 20));
         RecordingSink sink = new RecordingSink();
 
         decoder.decode(ByteBuffer.wrap(capture.bytes(), 0, frameBytes), sink);

@@ -54,11 +54,9 @@ class GroupCodecTest {
     }
 
     private static GroupDecoder decoder(boolean isMsgApp, int slots) {
-        MemoryBudget budget = MemoryBudget.unlimited();
+
         return new GroupDecoder(
-                isMsgApp ? new MsgAppV2Decoder(2, 1, LIMITS, budget) : new MessageDecoder(LIMITS, budget),
-                SENDER,
-                slots);
+                isMsgApp ? new MsgAppV2Decoder(2, 1, LIMITS) : new MessageDecoder(LIMITS), SENDER, slots);
     }
 
     private static Message heartbeat(long from, long commit) {

@@ -6,7 +6,6 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
-import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
 import dev.rafthttp.testkit.FuzzCorpus;
@@ -48,16 +47,15 @@ public class GroupDecoderFuzzTest {
                 seen.add("link heartbeat");
             }
         };
-        MemoryBudget budget = new MemoryBudget(64L << 20);
-        AbstractFrameDecoder frames =
-                isMsgApp ? new MsgAppV2Decoder(2, 1, LIMITS, budget) : new MessageDecoder(LIMITS, budget);
+
+        AbstractFrameDecoder frames = isMsgApp ? new MsgAppV2Decoder(2, 1, LIMITS) : new MessageDecoder(LIMITS);
         try (GroupDecoder decoder = new GroupDecoder(frames, new MemberId(1), 8)) {
             pieces.forEach(piece -> decoder.decode(ByteBuffer.wrap(piece), sink));
             seen.add(decoder.isAtFrameBoundary());
-        } catch (CorruptFrameException | FrameTooLargeException | MemoryLimitException documented) {
+        } catch (CorruptFrameException | FrameTooLargeException documented) {
             seen.add(documented.toString());
         }
-        assertThat(budget.bytes()).isZero();
+
         return seen;
     }
 

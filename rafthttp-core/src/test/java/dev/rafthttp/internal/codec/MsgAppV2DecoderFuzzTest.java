@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ArgumentsSource;
 /** Gives anything to the decoder of msgappv2 streams. */
 public class MsgAppV2DecoderFuzzTest {
     private static final FuzzedStream STREAM = new FuzzedStream(
-            (limits, budget) -> new MsgAppV2Decoder(GoldenStream.READER, GoldenStream.WRITER, limits, budget),
+            (limits) -> new MsgAppV2Decoder(GoldenStream.READER, GoldenStream.WRITER, limits),
             () -> new MsgAppV2Encoder(GoldenStream.WRITER, GoldenStream.READER, FrameLimits.DEFAULT));
 
     /** For Jazzer, which {@code .ci/fuzz} runs. */

@@ -31,8 +31,7 @@ class RandomStreamIT {
     void shouldDeliverTheSameMessagesWhenOnTheMessageStream(long usualSeed) {
         long seed = Seed.or(usualSeed);
         RandomMessages messages = new RandomMessages(seed);
-        Stream stream = new Stream(
-                seed, new MessageEncoder(), new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited()));
+        Stream stream = new Stream(seed, new MessageEncoder(), new MessageDecoder(FrameLimits.DEFAULT));
 
         stream.carry(messages::next);
 
@@ -47,7 +46,7 @@ class RandomStreamIT {
         Stream stream = new Stream(
                 seed,
                 new MsgAppV2Encoder(LEADER, FOLLOWER, FrameLimits.DEFAULT),
-                new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT, MemoryBudget.unlimited()));
+                new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT));
 
         stream.carry(messages::next);
 
@@ -82,7 +81,9 @@ class RandomStreamIT {
         void carry(Supplier<Message> messages) {
             int left = MESSAGES;
             while (left > 0) {
-                for (int batch = 1 + random.nextInt(400); batch > 0 && left > 0 && !buffer.isFull(); batch--) {
+                for (int batch = 1 + random.nextInt(400);
+                        batch > 0 && left > 0 && buffer.size() < FrameBuffer.BATCH_BYTES;
+                        batch--) {
                     put(messages.get());
                     left--;
                 }

@@ -19,7 +19,6 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameEncoder;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
 import dev.rafthttp.internal.relay.StreamCoupler;
@@ -93,8 +92,7 @@ class FailureTest {
                 executor,
                 new Random(1),
                 List.of(id -> metrics),
-                coupler,
-                MemoryBudget.unlimited());
+                coupler);
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
     }
 
@@ -393,8 +391,7 @@ class FailureTest {
                 fixture.executor,
                 new Random(1),
                 List.of(fixture.metrics),
-                StreamCoupler.NONE,
-                MemoryBudget.unlimited());
+                StreamCoupler.NONE);
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, poster);
     }
 

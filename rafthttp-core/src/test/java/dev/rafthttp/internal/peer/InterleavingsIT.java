@@ -2,7 +2,9 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.fixture.TestMessages;
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Flusher;
 import dev.rafthttp.internal.util.Mailbox;
 import java.util.ArrayList;
@@ -25,8 +27,6 @@ class InterleavingsIT {
     private static final int INTERLEAVINGS = 1_000;
     private static final Envelope FIRST = Envelope.of(TestMessages.heartbeat(1));
     private static final Envelope SECOND = Envelope.of(TestMessages.heartbeat(2));
-    private static final Envelope THIRD = Envelope.of(TestMessages.heartbeat(3));
-    private static final int BYTES = DecodedSize.weight(FIRST.message());
 
     /** Runs each task on a thread of its own. Plain Java, because Lincheck would also explore the insides of AssertJ. */
     private static final class Threads implements Executor {
@@ -59,10 +59,14 @@ class InterleavingsIT {
         }
     }
 
-    private static void drain(SendQueue queue, List<Envelope> taken) {
-        for (Envelope next = queue.poll(); next != null; next = queue.poll()) {
-            taken.add(next);
-            queue.release();
+    private static MessageQueue queueOf(int maxMessages) {
+        return new MessageQueue(MemoryBudget.unlimited(), maxMessages, () -> 0, (envelope, reason) -> {});
+    }
+
+    private static void drain(MessageQueue queue, List<Envelope> taken) {
+        for (var batch = queue.poll(0, true, null); batch != null; batch = queue.poll(0, true, null)) {
+            taken.add(batch.takeMessages().get(0).envelope());
+            batch.release();
         }
     }
 
@@ -94,7 +98,7 @@ class InterleavingsIT {
     void shouldLeaveNoMessageBehindWhenSendersRaceWithTheFlusher() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
             Threads threads = new Threads();
-            SendQueue queue = SendQueueTest.queueOf(8, 1 << 20, false);
+            MessageQueue queue = queueOf(8);
             List<Envelope> taken = new ArrayList<>();
             Flusher flusher = new Flusher(new Mailbox(threads), () -> {
                 drain(queue, taken);
@@ -103,11 +107,11 @@ class InterleavingsIT {
 
             threads.runAll(
                     () -> {
-                        queue.offer(FIRST, BYTES);
+                        queue.offer(new QueuedMessage(FIRST));
                         flusher.signal();
                     },
                     () -> {
-                        queue.offer(SECOND, BYTES);
+                        queue.offer(new QueuedMessage(SECOND));
                         flusher.signalLater();
                     });
 
@@ -118,37 +122,29 @@ class InterleavingsIT {
     @Test
     void shouldAdmitExactlyAsManyAsFitWhenSendersRace() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
-            SendQueue queue = SendQueueTest.queueOf(2, 1 << 20, false);
+            MessageQueue queue = queueOf(2);
             AtomicInteger admitted = new AtomicInteger();
-            Runnable offer = () -> admitted.addAndGet(queue.offer(FIRST, BYTES) ? 1 : 0);
+            Runnable offer = () -> admitted.addAndGet(queue.offer(new QueuedMessage(FIRST)) ? 1 : 0);
 
             new Threads().runAll(offer, offer, offer);
 
-            require(
-                    admitted.get() == 2 && queue.messages() == 2 && queue.bytes() == 2L * BYTES,
-                    "the bound was not kept exactly");
+            require(admitted.get() == 2 && queue.messages() == 2, "the bound was not kept exactly");
         });
     }
 
     @Test
-    void shouldAdmitAMessageThatWaitsWhenTheQueueIsEmptiedAtThatMoment() {
+    void shouldResumeSourceWhenQueueIsDrainedConcurrently() {
         Lincheck.runConcurrentTest(INTERLEAVINGS, () -> {
-            SendQueue queue = SendQueueTest.queueOf(1, 1 << 20, false);
-            queue.offer(FIRST, BYTES);
+            MessageQueue queue = queueOf(1);
+            queue.offer(new QueuedMessage(FIRST));
             List<Envelope> taken = new ArrayList<>();
-
+            AtomicInteger resumed = new AtomicInteger();
             new Threads()
                     .runAll(
-                            () -> {
-                                queue.offerWithBackpressure(SECOND, BYTES);
-                                queue.offerWithBackpressure(THIRD, BYTES);
-                            },
+                            () -> queue.put(new QueuedMessage(SECOND)).thenRun(resumed::incrementAndGet),
                             () -> drain(queue, taken));
             drain(queue, taken);
-
-            require(
-                    taken.size() == 3 && taken.get(1).message().getCommit() == 2,
-                    "a message still waits, or was overtaken");
+            require(taken.size() == 2 && resumed.get() == 1, "a message was lost, or its source stays paused");
         });
     }
 }

@@ -107,7 +107,7 @@ class PeerLifeTest {
         assertThat(closed).isEmpty();
         bench.fixture.scheduler.advance(Duration.ofMillis(101));
 
-        assertThat(closed).singleElement().asString().contains("no byte for 30");
+        assertThat(closed).singleElement().asString().contains("no data for 30");
     }
 
     @Test

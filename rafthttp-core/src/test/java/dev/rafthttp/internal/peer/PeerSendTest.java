@@ -61,8 +61,8 @@ class PeerSendTest {
             dropped +=
                     lane.dropped().values().stream().mapToLong(Long::longValue).sum();
         }
-        // Snapshots leave a quarter of the pipeline's queue to urgent messages.
-        assertThat(queued).isEqualTo(2 * 4096 + 48);
+
+        assertThat(queued).isEqualTo(3 * 4096 + 64);
         assertThat(sent + queued + dropped).isEqualTo(40_000);
     }
 
@@ -191,7 +191,7 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropAndCountByReasonWhenTheQueueHoldsItsLimitOfBytes() {
+    void shouldDropAndCountWhenMemoryBudgetIsExhausted() {
         PeerBench small = new PeerBench(builder -> builder.queue(4096, 8 << 20), false);
         small.attach(StreamType.MSGAPP, msgApp.completeWhenTold());
         Message mebibyte = app(0, 1 << 20);
@@ -200,8 +200,8 @@ class PeerSendTest {
             small.peer.send(Envelope.of(mebibyte));
         }
 
-        assertThat(small.status(Lane.MSGAPP).queuedBytes()).isBetween(7L << 20, 8L << 20);
-        assertThat(small.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.QUEUE_FULL, 13L));
+        assertThat(small.status(Lane.MSGAPP).queuedBytes()).isBetween(6L << 20, 7L << 20);
+        assertThat(small.status(Lane.MSGAPP).dropped()).containsExactly(entry(DropReason.MEMORY_LIMIT, 14L));
     }
 
     @Test
@@ -217,18 +217,14 @@ class PeerSendTest {
     }
 
     @Test
-    void shouldDropAMessageAboveTheLimitOfALaneWhenItMustTakeThatLane() {
-        PeerBench small =
-                new PeerBench(builder -> builder.maxMessageBytes(1 << 20).maxPostBytes(1 << 10), false);
-        small.attach(StreamType.MESSAGE, message);
+    void shouldApplyPeerLimitToPosts() {
+        bench.dialInVain();
+        bench.peer.limitsAnnounced(new StreamLimits(1 << 10, 16));
 
-        small.send(proposal(1, 2 << 20), proposal(2, 2 << 10));
-        small.peer.writer(StreamType.MESSAGE).close(new PeerUnreachableException("closed"));
-        small.send(proposal(3, 2 << 10));
+        bench.send(proposal(1, 2 << 10), proposal(2, 500));
 
-        assertThat(writtenTo(message)).containsExactly("MsgProp 2");
-        assertThat(small.status(Lane.MESSAGE).dropped()).containsExactly(entry(DropReason.TOO_LARGE, 1L));
-        assertThat(small.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.TOO_LARGE, 1L));
+        assertThat(bench.status(Lane.PIPELINE).sent()).isOne();
+        assertThat(bench.status(Lane.PIPELINE).dropped()).containsExactly(entry(DropReason.TOO_LARGE, 1L));
     }
 
     @Test
@@ -376,7 +372,7 @@ class PeerSendTest {
     void shouldReportASnapshotFailedOnceWhenThePipelineIsFull() {
         bench.dialInVain();
         for (int i = 0; i < 68; i++) {
-            bench.send(heartbeat(i));
+            bench.send(app(i));
         }
         bench.send(snapshot(1));
 
@@ -385,7 +381,7 @@ class PeerSendTest {
 
     @Test
     void shouldReportASnapshotFailedOnceWhenItIsTooLargeOrThePeerPausedOrClosed() {
-        PeerBench small = new PeerBench(builder -> builder.maxPostBytes(1 << 10), false);
+        PeerBench small = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
         Message large = snapshot(1).toBuilder()
                 .setSnapshot(snapshot(1).getSnapshot().toBuilder()
                         .setData(proposal(1, 2 << 10).getEntries(0).getData()))

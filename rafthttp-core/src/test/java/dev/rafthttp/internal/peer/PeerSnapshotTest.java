@@ -28,7 +28,7 @@ class PeerSnapshotTest {
     private static final Message SNAPSHOT = TestMessages.snapshot(7);
     private static final PeerUnreachableException RESET = new PeerUnreachableException("connection reset");
 
-    private final PeerBench bench = new PeerBench(builder -> builder.maxPostBytes(1 << 10), false);
+    private final PeerBench bench = new PeerBench(builder -> builder.maxMessageBytes(1 << 10), false);
 
     @Test
     void shouldReportFinishOnceWhenThePeerHasTakenIt() {

@@ -16,6 +16,7 @@ import dev.rafthttp.fixture.RecordingStats;
 import dev.rafthttp.fixture.ScriptedPoster;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.relay.RefusalResponse;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
@@ -110,13 +111,13 @@ class PipelineTest {
     }
 
     @Test
-    void shouldKeepAPostAndAQuarterOfTheQueueForUrgentMessagesWhenEntriesFillThePipeline() {
+    void shouldReservePostAndQueueForUrgentMessages() {
         int apps = 0;
         while (offer(app(apps))) {
             apps++;
         }
         assertThat(poster.posts()).hasSize(IN_FLIGHT - 1);
-        assertThat(apps).isEqualTo(IN_FLIGHT - 1 + QUEUED * 3 / 4);
+        assertThat(apps).isEqualTo(IN_FLIGHT - 1 + QUEUED);
 
         int heartbeats = 0;
         while (offer(heartbeat(heartbeats))) {
@@ -128,7 +129,7 @@ class PipelineTest {
                 .last()
                 .extracting(ScriptedPoster.Post::message)
                 .isEqualTo(heartbeat(0));
-        assertThat(heartbeats).isEqualTo(1 + QUEUED / 4);
+        assertThat(heartbeats).isEqualTo(1 + QUEUED);
     }
 
     @Test
@@ -299,7 +300,7 @@ class PipelineTest {
             tasks.add(threads.submit(() -> {
                 for (int i = 0; i < messages; i++) {
                     Message message = heartbeat(i);
-                    if (raced.offer(Envelope.of(message), message.getSerializedSize())) {
+                    if (raced.offer(new QueuedMessage(Envelope.of(message)))) {
                         accepted.incrementAndGet();
                     } else if (random.nextBoolean()) {
                         Thread.yield();
@@ -327,7 +328,7 @@ class PipelineTest {
     }
 
     private boolean offer(Message message) {
-        return pipeline.offer(Envelope.of(message), message.getSerializedSize());
+        return pipeline.offer(new QueuedMessage(Envelope.of(message)));
     }
 
     private LaneStatus account() {

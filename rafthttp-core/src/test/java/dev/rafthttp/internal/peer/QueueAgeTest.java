@@ -5,22 +5,24 @@ import static dev.rafthttp.fixture.TestMessages.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import org.junit.jupiter.api.Test;
 
 class QueueAgeTest {
-    private final SendQueue queue = SendQueueTest.queueOf(16, 1 << 20, false);
+    private final MessageQueue queue =
+            new MessageQueue(MemoryBudget.unlimited(), 16, () -> 0, (envelope, reason) -> {});
     private final QueueAge age = new QueueAge(queue);
 
     private void offer() {
-        queue.offer(Envelope.of(app(1)), DecodedSize.weight(app(1)));
+        queue.offer(new QueuedMessage(Envelope.of(app(1))));
     }
 
     private void take(int messages) {
         for (int i = 0; i < messages; i++) {
-            queue.poll();
+            queue.poll(0, true, null);
         }
-        queue.release();
     }
 
     @Test
@@ -69,7 +71,7 @@ class QueueAgeTest {
 
     @Test
     void shouldCountUrgentMessagesToo() {
-        queue.offer(Envelope.of(heartbeat(1)), 1);
+        queue.offer(new QueuedMessage(Envelope.of(heartbeat(1))));
         age.at(100);
 
         assertThat(age.at(200)).isEqualTo(100);

@@ -106,7 +106,7 @@ class SilentPeerTest {
 
         // Its kernel still takes what this member writes.
         bench.pass(20_000);
-        assertThat(closed).singleElement().asString().contains("no byte for 5");
+        assertThat(closed).singleElement().asString().contains("no data for 5");
         assertThat(bench.status(Lane.MESSAGE).attached()).isTrue();
         assertThat(bench.peer.activeSince()).isEmpty();
 

@@ -11,7 +11,6 @@ import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.ScriptedInbound;
 import dev.rafthttp.fixture.ScriptedPoster;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.relay.StreamCoupler;
 import dev.rafthttp.spi.PeerListener;
@@ -66,8 +65,7 @@ class StreamEventsTest {
                 fixture.executor,
                 new Random(1),
                 List.of(fixture.metrics),
-                coupler,
-                MemoryBudget.unlimited());
+                coupler);
         return new Peer(environment, PeerBench.ID, List.of(PeerBench.URL), Dialect.PUSH, false, new ScriptedPoster());
     }
 

@@ -117,7 +117,7 @@ class StreamReceiverTest {
         assertThat(closed).isEmpty();
         advance(Duration.ofMillis(500));
 
-        assertThat(closed).containsExactly("no byte for 3000 ms");
+        assertThat(closed).containsExactly("no data for 3000 ms");
     }
 
     @Test
@@ -131,7 +131,7 @@ class StreamReceiverTest {
         bench.raft.backpressure().release();
         advance(PeerBench.MAX_SILENCE);
 
-        assertThat(reader.closeCause()).hasMessage("no byte for 3000 ms");
+        assertThat(reader.closeCause()).hasMessage("no data for 3000 ms");
     }
 
     /** In steps that are shorter than the peer's ticks. */
@@ -260,7 +260,7 @@ class StreamReceiverTest {
         assertThatThrownBy(() -> receiver.receive(ByteBuffer.allocate(20_000)))
                 .isInstanceOf(CorruptFrameException.class)
                 .hasMessageContaining("offset 10001")
-                .hasMessageContaining("more than 10000 link heartbeats within 0 ms");
+                .hasMessageContaining("more than 10000 link heartbeats in one second");
     }
 
     @Test

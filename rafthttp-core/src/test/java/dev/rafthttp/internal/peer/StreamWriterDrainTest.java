@@ -172,6 +172,7 @@ class StreamWriterDrainTest {
 
         bench.succeed(sink);
         bench.succeed(sink);
+        bench.succeed(sink);
 
         assertWritten(sink, backlog.get(0), heartbeat(1), backlog.get(1));
     }

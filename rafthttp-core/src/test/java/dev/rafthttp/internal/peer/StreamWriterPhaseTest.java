@@ -46,7 +46,7 @@ class StreamWriterPhaseTest {
         bench.writer.dialFailed();
 
         assertThat(bench.drops)
-                .containsExactly(
+                .containsExactlyInAnyOrder(
                         new Drop(heartbeat(1), DropReason.STREAM_LOST), new Drop(app(1), DropReason.STREAM_LOST));
         assertThat(bench.writer.isUsable()).isFalse();
         assertThat(bench.writer.status().queuedMessages()).isZero();

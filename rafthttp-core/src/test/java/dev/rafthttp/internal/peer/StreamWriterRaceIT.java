@@ -11,6 +11,7 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.raftpb.Message;
@@ -59,7 +60,7 @@ class StreamWriterRaceIT {
             atOnce(
                     () -> writer.attach(one, new MessageEncoder(), true),
                     () -> writer.attach(two, new MessageEncoder(), true));
-            writer.offer(Envelope.of(message), message.getSerializedSize());
+            writer.offer(new QueuedMessage(Envelope.of(message)));
             writer.flush();
 
             ScriptedSink kept = one.closeCause() == null ? one : two;

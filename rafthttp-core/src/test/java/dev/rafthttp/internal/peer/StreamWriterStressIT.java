@@ -18,11 +18,11 @@ import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.peer.StreamSink.WriteCompletion;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.Listeners;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.RaftReports;
@@ -162,7 +162,7 @@ class StreamWriterStressIT {
             message.addEntries(Entry.newBuilder().setData(ByteString.copyFrom(new byte[300_000])));
         }
         Message built = message.build();
-        if (!writer.offer(Envelope.of(built), built.getSerializedSize())) {
+        if (!writer.offer(new QueuedMessage(Envelope.of(built)))) {
             stats.settle(built, Fate.REJECTED);
             Thread.yield();
         }
@@ -299,7 +299,7 @@ class StreamWriterStressIT {
     private final class RandomSink implements StreamSink, FrameDecoder.FrameSink {
         private final SplittableRandom random;
         private final int failOneIn;
-        private final FrameDecoder decoder = new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        private final FrameDecoder decoder = new MessageDecoder(FrameLimits.DEFAULT);
         private volatile @Nullable OutboundStream stream;
         private long delivered;
 

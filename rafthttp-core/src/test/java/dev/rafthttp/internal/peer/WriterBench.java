@@ -13,9 +13,9 @@ import dev.rafthttp.fixture.ScriptedSink;
 import dev.rafthttp.fixture.TestConfig;
 import dev.rafthttp.fixture.TestMessages;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.raftpb.Message;
 import java.time.Duration;
@@ -86,7 +86,7 @@ public final class WriterBench {
     }
 
     public boolean offer(Message message) {
-        boolean isQueued = writer.offer(Envelope.of(message), message.getSerializedSize());
+        boolean isQueued = writer.offer(new QueuedMessage(Envelope.of(message)));
         writer.flush();
         return isQueued;
     }
@@ -121,6 +121,6 @@ public final class WriterBench {
     }
 
     public static ScriptedSink.Frames framesIn(ScriptedSink sink) {
-        return sink.decodedBy(new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited()));
+        return sink.decodedBy(new MessageDecoder(FrameLimits.DEFAULT));
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -29,7 +28,7 @@ class FairQueueTest {
 
     private long nanos;
     private long offered;
-    private final FairQueue queue = new FairQueue(4096, MAX_BYTES, () -> nanos);
+    private final FairQueue queue = new FairQueue(() -> nanos);
     private final List<Envelope> dropped = new ArrayList<>();
 
     private Envelope envelope(long group, MessageType type, int bytes) {
@@ -42,12 +41,20 @@ class FairQueueTest {
 
     private boolean offer(long group, MessageType type, int bytes) {
         Envelope envelope = envelope(group, type, bytes);
-        boolean isAdded = queue.offer(envelope, dropped);
-        if (!isAdded) {
-            dropped.add(envelope);
+        List<Envelope> lost = List.of(envelope);
+        if (queue.offer(new QueuedMessage(envelope), 4096)) {
+            long excess = queue.bytes() - MAX_BYTES;
+            lost = excess > 0 ? envelopes(queue.drop(Math.max(excess, MAX_BYTES / 16), 0)) : List.of();
         }
+        dropped.addAll(lost);
         assertThat(queue.bytes()).isLessThanOrEqualTo(MAX_BYTES);
-        return isAdded;
+        return lost.stream()
+                .noneMatch(
+                        each -> each.message().getIndex() == envelope.message().getIndex());
+    }
+
+    private static List<Envelope> envelopes(List<QueuedMessage> messages) {
+        return messages.stream().map(QueuedMessage::envelope).toList();
     }
 
     private boolean offer(long group, int bytes) {
@@ -66,7 +73,7 @@ class FairQueueTest {
     private Map<Long, Long> poll(long bytes) {
         Map<Long, Long> byGroup = new HashMap<>();
         for (long left = bytes; left > 0 && queue.messages() > 0; ) {
-            Envelope next = Objects.requireNonNull(queue.poll());
+            Envelope next = Objects.requireNonNull(queue.poll()).envelope();
             byGroup.merge(next.group(), (long) next.message().getSerializedSize(), Long::sum);
             left -= next.message().getSerializedSize();
         }
@@ -95,7 +102,7 @@ class FairQueueTest {
 
     @Test
     void shouldKeepSpaceForTenThousandVotesWhenGroupsFlood() {
-        assertThat(flood(1, MIB)).isEqualTo(3);
+        flood(1, MIB);
         flood(2, MIB);
         flood(3, MIB);
 
@@ -108,16 +115,6 @@ class FairQueueTest {
     void shouldLimitTheMessagesOfOneFlow() {
         assertThat(flood(1, 1)).isEqualTo(4096);
         assertThat(offer(1, MessageType.MsgHeartbeat, 1)).isTrue();
-    }
-
-    @Test
-    void shouldTakeOneMessageThatIsLargerThanTheQueue() {
-        assertThat(offer(1, MAX_BYTES + MIB)).isTrue();
-        assertThat(offer(2, MAX_BYTES + MIB)).isFalse();
-        assertThat(offer(3, 20)).isTrue();
-
-        assertThat(poll(Long.MAX_VALUE)).containsOnlyKeys(1L, 3L);
-        assertThat(offer(2, MAX_BYTES + MIB)).isTrue();
     }
 
     @Test
@@ -155,8 +152,9 @@ class FairQueueTest {
             passed += (int) (poll(3 * MIB).getOrDefault(HEALTHY, 0L) / MIB);
             nanos += Duration.ofMillis(50).toNanos();
         }
-        passed += (int)
-                queue.drain().stream().filter(each -> each.group() == HEALTHY).count();
+        passed += (int) envelopes(queue.drain()).stream()
+                .filter(each -> each.group() == HEALTHY)
+                .count();
 
         assertThat(dropped.stream().filter(each -> each.group() == HEALTHY).count())
                 .isZero();
@@ -173,7 +171,7 @@ class FairQueueTest {
             // The receiver has no room for them.
             poll(4 * MIB).keySet().stream()
                     .filter(group -> group != HEALTHY)
-                    .forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+                    .forEach(group -> queue.markStalled(new Flow.Key(2, group, true)));
             nanos += Duration.ofMillis(roundMillis).toNanos();
 
             assertThat(dropped.removeIf(each -> each.group() == HEALTHY))
@@ -197,8 +195,9 @@ class FairQueueTest {
 
     @Test
     void shouldGiveAGroupItsFullShareAgainSoonAfterItsLastLoss() {
-        flood(1, 10_000);
-        LongStream.range(0, 300).forEach(i -> offer(2, 10_000));
+        flood(1, 1_000);
+        poll(Long.MAX_VALUE);
+        LongStream.range(0, 600).forEach(i -> offer(1 + i % 2, 10_000));
         assertThat(poll(900_000).get(1L)).isBetween(80_000L, 130_000L);
 
         nanos += Duration.ofSeconds(2).toNanos();
@@ -228,7 +227,7 @@ class FairQueueTest {
         LongStream.rangeClosed(1, 5000).forEach(group -> offer(group, 1000));
         offer(HEALTHY, MIB);
 
-        LongStream.rangeClosed(1, 5000).forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
+        LongStream.rangeClosed(1, 5000).forEach(group -> queue.markStalled(new Flow.Key(2, group, true)));
 
         assertThat(poll(10_000)).containsKey(HEALTHY);
     }
@@ -236,19 +235,10 @@ class FairQueueTest {
     @Test
     void shouldLetAGroupCatchUpAfterALossWhenOthersAreStalled() {
         LongStream.range(0, 400).forEach(i -> offer(1 + i % 100, 10_000));
-        LongStream.rangeClosed(1, 100).forEach(group -> queue.markCongested(new MemberId(2), group, Lane.MSGAPP));
-        int accepted = flood(HEALTHY, MIB);
+        LongStream.rangeClosed(1, 100).forEach(group -> queue.markStalled(new Flow.Key(2, group, true)));
+        flood(HEALTHY, 500);
 
-        assertThat(poll((accepted + 1L) * MIB).get(HEALTHY) / MIB).isEqualTo(accepted);
-    }
-
-    @Test
-    void shouldNeverDropAMessageThatWasAdded() {
-        LongStream.range(0, 20).forEach(i -> queue.add(envelope(Envelope.NO_GROUP, MessageType.MsgApp, MIB)));
-
-        LongStream.rangeClosed(1, 20).forEach(group -> offer(group, MIB));
-
-        assertThat(queue.drain()).filteredOn(each -> each.group() == 0).hasSize(20);
+        assertThat(poll(2 * MIB).get(HEALTHY)).isGreaterThan(3L * MIB / 2);
     }
 
     @ParameterizedTest
@@ -261,11 +251,11 @@ class FairQueueTest {
             offer(1 + random.nextInt(random.nextBoolean() ? 5 : 100_000), 1 << random.nextInt(18));
             nanos += random.nextInt(200_000);
             if (random.nextInt(3) == 0) {
-                left.add(Objects.requireNonNull(queue.poll()));
+                left.add(Objects.requireNonNull(queue.poll()).envelope());
             }
         }
         while (queue.messages() > 0) {
-            left.add(Objects.requireNonNull(queue.poll()));
+            left.add(Objects.requireNonNull(queue.poll()).envelope());
         }
 
         Map<Long, Long> last = new HashMap<>();

@@ -6,6 +6,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 import java.util.ArrayDeque;
@@ -26,7 +27,7 @@ class GroupDispatcherTest implements GroupDispatcher.Handler {
     private final List<String> dropped = new ArrayList<>();
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final GroupDispatcher dispatcher =
-            new GroupDispatcher(new FairQueue(2, 1 << 20, () -> 0), tasks::add, this);
+            new GroupDispatcher(MemoryBudget.unlimited(), 2, () -> 0, tasks::add, this);
 
     @Override
     public CompletionStage<Void> process(Envelope envelope) {

@@ -109,10 +109,8 @@ final class Link implements PeerListener {
         if (!waitsForSpace) {
             waitsForSpace = true;
             Message message = next.get();
-            peer.sendWithBackpressure(Envelope.of(message)).thenRun(() -> {
-                waitsForSpace = false;
-                offered(message);
-            });
+            offered(message);
+            peer.sendWithBackpressure(Envelope.of(message)).thenRun(() -> waitsForSpace = false);
         }
     }
 
@@ -214,11 +212,8 @@ final class Link implements PeerListener {
                     ? owner.config.capacities().pipelineQueue()
                     : owner.config.capacities().queueMessages();
             require(
-                    hasGroups
-                            ? status.queuedBytes() <= 2 * owner.config.limits().queueBytes()
-                            : status.queuedMessages() <= maxMessages
-                                    && status.queuedBytes()
-                                            <= owner.config.limits().queueBytes(),
+                    (hasGroups || status.queuedMessages() <= 2 * maxMessages + 1)
+                            && status.queuedBytes() <= owner.config.memory().maxBytes(),
                     "a queue is above its bounds");
             require(
                     status.delivered() + status.inDoubt() <= status.sent(),

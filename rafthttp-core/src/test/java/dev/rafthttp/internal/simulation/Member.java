@@ -5,8 +5,8 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.DialNumber;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -93,7 +93,7 @@ final class Member implements RaftCallback {
         this.id = config.memberId();
         this.instance = "started at " + world.now();
         this.host = world.new Host();
-        this.received = new MemoryBudget(world.anyOf(List.of(256 << 10, 8 << 20)));
+        this.received = config.memory();
         this.reports = new RaftReports(this, host, host);
         this.writes = new WriteScheduler(host, 1 + world.random.nextInt(3), host);
         this.snapshotScheduler = new SnapshotScheduler(config, host);
@@ -125,8 +125,7 @@ final class Member implements RaftCallback {
                 writes,
                 world.random,
                 new Listeners(List.of(listener), host),
-                StreamCoupler.NONE,
-                received);
+                StreamCoupler.NONE);
     }
 
     DialNumber nextDial() {
@@ -230,7 +229,7 @@ final class Member implements RaftCallback {
         } else {
             checker.arrived(this, envelope.group(), message);
         }
-        world.require(received.bytes() <= received.maxBytes(), () -> "above the memory limit: " + received);
+        world.require(received.usedBytes() <= received.maxBytes() / 2 * 3, () -> "above the memory limit: " + received);
         interleave();
         if (message.getType() == MessageType.MsgSnap && !snapshotStall.isDone()) {
             return snapshotStall;

@@ -204,12 +204,11 @@ final class Simulation {
 
     private Member newProcess(MemberId id, Optional<Disk> disk) {
         TestConfig config = TestConfig.of(id, new ClusterId(1))
-                .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(64 << 10, 1 << 20)))
+                .queue(world.anyOf(List.of(16, 64, 4096)), world.anyOf(List.of(1 << 20, 16 << 20)))
                 .pipeline(1 + world.random.nextInt(4), 8)
                 .checksums(world.anyOf(List.of(Checksums.values())))
                 .groups(hasGroups)
-                .maxMessageBytes(world.anyOf(List.of(1 << 20, 1 << 20, 140 << 10)))
-                .maxPostBytes(128 << 10)
+                .maxMessageBytes(world.anyOf(List.of(256 << 10, 256 << 10, 140 << 10)))
                 .snapshotTimeout(Duration.ofMillis(2_400))
                 .snapshotRate(anySnapshotRate())
                 .heartbeatCoalescing(Duration.ofMillis(world.anyOf(List.of(0, 0, 3))))
@@ -561,7 +560,7 @@ final class Simulation {
         pass(10 * World.SECONDS);
         allLinks.forEach(Link::checkClosed);
         allProcesses.forEach(member ->
-                world.require(member.received.bytes() == 0, () -> "memory is not released: " + member.received));
+                world.require(member.received.usedBytes() == 0, () -> "memory is not released: " + member.received));
         world.require(network.openEnds() == 0, () -> network.openEnds() + " sockets are left");
         world.require(
                 compression.nativeBytes() == 0,

@@ -59,7 +59,7 @@ public class UploadsFuzzTest {
 
             assertThat(script.responses).hasSize(script.requests).noneMatch(UploadsFuzzTest::isUnexpected);
             assertThat(receiver.received).isEqualTo(script.completed);
-            assertThat(receiver.environment.received().bytes()).isZero();
+            assertThat(receiver.environment.memory().requests().usedBytes()).isZero();
             assertThat(receiver.sender.status().snapshots()).isEmpty();
             assertThat(receiver.files()).allMatch(file -> file.toString().endsWith(".part"));
         } catch (IOException e) {

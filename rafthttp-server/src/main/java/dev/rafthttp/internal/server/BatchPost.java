@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Acknowledgement;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.Batch.Position;
@@ -69,7 +69,7 @@ final class BatchPost {
             HttpServletRequest request,
             Headers headers,
             BatchReceiver stream,
-            MemoryBudget.Charge charge) {
+            Quota.Charge charge) {
         AsyncContext exchange = Exchanges.open(request);
         BodyBuffer body = new BodyBuffer(environment, Protocol.MAX_BATCH_BYTES, request.getContentLengthLong(), charge);
         Runnable whole = () -> {

@@ -2,9 +2,9 @@ package dev.rafthttp.internal.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.ContentReader;
 import dev.rafthttp.internal.jetty.MinDataRate;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Refusal;
 import jakarta.servlet.http.HttpServletRequest;
@@ -27,7 +27,7 @@ final class BodyBuffer {
 
     private final int limit;
     private final long announcedBytes;
-    private final MemoryBudget.Charge charge;
+    private final Quota.Charge charge;
     private final MinDataRate pace;
     private List<ByteBuffer> pieces = new ArrayList<>();
     private ByteBuffer last = BufferUtil.EMPTY_BUFFER;
@@ -37,7 +37,7 @@ final class BodyBuffer {
      * @param announcedBytes the Content-Length, at most the limit; -1 if the body is chunked
      * @param charge pays for the memory, and is closed by the caller
      */
-    BodyBuffer(PeerEnvironment environment, int limit, long announcedBytes, MemoryBudget.Charge charge) {
+    BodyBuffer(PeerEnvironment environment, int limit, long announcedBytes, Quota.Charge charge) {
         this.limit = limit;
         this.announcedBytes = announcedBytes;
         this.charge = charge;
@@ -69,7 +69,7 @@ final class BodyBuffer {
             if (!last.hasRemaining()) {
                 long missing = (announcedBytes < 0 ? limit : announcedBytes) - size;
                 int bytes = (int) Math.min(Math.max(size, arrived.remaining()), Math.min(MAX_PIECE_BYTES, missing));
-                charge.cover((long) size + bytes);
+                charge.reserve((long) size + bytes);
                 last = ByteBuffer.allocate(bytes);
                 pieces.add(last);
             }

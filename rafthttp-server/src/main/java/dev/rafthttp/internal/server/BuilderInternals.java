@@ -10,4 +10,7 @@ public interface BuilderInternals {
 
     /** Serves the listen addresses on a loop that is shared with other connectors. */
     void eventLoop(EventLoop loop);
+
+    /** Returns the message size limit that a transport built now would have. */
+    int messageLimit();
 }

@@ -9,9 +9,9 @@ import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.net.PeerUrls;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
@@ -355,17 +355,17 @@ final class ClusterGuard {
     }
 
     /** Opens the account of the memory that a post takes, of a sender that {@link #postSender} has found. */
-    MemoryBudget.Charge charge(Optional<Peer> sender) {
+    Quota.Charge charge(Optional<Peer> sender) {
         Optional<MemberId> proved = binding.templates().isEmpty() ? Optional.empty() : sender.map(Peer::id);
-        return environment.received().shareOf(proved).open();
+        return environment.memory().requests().of(proved).open();
     }
 
     /** An account for a part of an upload. Also without certificates, one peer's parts leave memory for the others. */
-    MemoryBudget.Charge uploadCharge(Peer sender) {
-        MemoryBudget budget = binding.templates().isEmpty()
-                ? environment.received().shareOf(Optional.empty())
-                : environment.received();
-        return budget.shareOf(Optional.of(sender.id())).open();
+    Quota.Charge uploadCharge(Peer sender) {
+        Quota budget = binding.templates().isEmpty()
+                ? environment.memory().requests().of(Optional.empty())
+                : environment.memory().requests();
+        return budget.of(Optional.of(sender.id())).open();
     }
 
     private Peer known(MemberId id, HttpServletRequest request) throws RefusedException {

@@ -81,11 +81,6 @@ final class InboundPushStream implements ContentReader.Sink {
     }
 
     @Override
-    public int dueBytes(int arriving) {
-        return receiver.dueBytes(arriving);
-    }
-
-    @Override
     public void end() {
         try {
             receiver.end();

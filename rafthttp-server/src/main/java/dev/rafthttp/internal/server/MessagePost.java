@@ -2,16 +2,16 @@ package dev.rafthttp.internal.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.jetty.ContentReader;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
+import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.relay.PostForwarder;
 import dev.rafthttp.internal.server.connector.ConnectionLimiter;
@@ -38,7 +38,7 @@ final class MessagePost implements ContentReader.Sink {
     private final Optional<Peer> sender;
     private final AsyncContext exchange;
     private final ConnectionMetaData connection;
-    private final MemoryBudget.Charge charge;
+    private final Quota.Charge charge;
     private final BodyBuffer body;
 
     /** Takes the rest of the body after the post was refused before its end; null before. */
@@ -55,7 +55,7 @@ final class MessagePost implements ContentReader.Sink {
             Optional<Peer> sender,
             AsyncContext exchange,
             ConnectionMetaData connection,
-            MemoryBudget.Charge charge,
+            Quota.Charge charge,
             long announcedBytes) {
         this.environment = environment;
         this.guard = guard;
@@ -63,7 +63,7 @@ final class MessagePost implements ContentReader.Sink {
         this.exchange = exchange;
         this.connection = connection;
         this.charge = charge;
-        this.body = new BodyBuffer(environment, environment.config().limits().postBytes(), announcedBytes, charge);
+        this.body = new BodyBuffer(environment, environment.config().maxMessageBytes(), announcedBytes, charge);
     }
 
     @Override
@@ -166,11 +166,12 @@ final class MessagePost implements ContentReader.Sink {
                 throw new RefusedException(
                         Refusal.CHECKSUM_MISMATCH, "its " + encoded.size() + " bytes were altered on their way");
             }
-            FrameLimits limits = new FrameLimits(environment.config().limits().postBytes());
-            // Protobuf copies the data out of these bytes.
-            charge.cover(
-                    encoded.size() + DecodedSize.of(Message.getDescriptor(), encoded, 0, limits.maxDecodedBytes()));
-            return Message.parseFrom(encoded);
+            // Copied into one array, which the parsed message then references.
+            charge.reserve(2L * encoded.size());
+            encoded = UnsafeByteOperations.unsafeWrap(encoded.toByteArray());
+            charge.reserve(
+                    Messages.heapBytesToParse(encoded, environment.config().maxMessageBytes()));
+            return Messages.parse(encoded);
         } catch (MemoryLimitException e) {
             throw outOfMemory(e);
         } catch (FrameTooLargeException e) {

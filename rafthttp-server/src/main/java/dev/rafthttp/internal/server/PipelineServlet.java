@@ -30,8 +30,7 @@ final class PipelineServlet extends HttpServlet {
         try {
             Optional<Peer> sender = guard.checkPost(request, response);
             BodyBuffer.checkLength(
-                    request.getContentLengthLong(),
-                    environment.config().limits().postBytes());
+                    request.getContentLengthLong(), environment.config().maxMessageBytes());
             MessagePost post = new MessagePost(
                     environment,
                     guard,

@@ -1,10 +1,10 @@
 package dev.rafthttp.internal.server;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.jetty.MinDataRate;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.snapshot.SnapshotMessages;
 import dev.rafthttp.internal.util.Failures;
@@ -39,7 +39,7 @@ final class SnapshotBody extends InputStream {
      *
      * @param charge pays for the message, until it is closed
      */
-    Message readMessage(int limit, MemoryBudget.Charge charge) throws RefusedException {
+    Message readMessage(int limit, Quota.Charge charge) throws RefusedException {
         try {
             byte[] prefix = readFully(Long.BYTES);
             long length = ByteBuffer.wrap(prefix).getLong();
@@ -71,14 +71,14 @@ final class SnapshotBody extends InputStream {
     }
 
     /** The array grows with the bytes that arrive, not with the announced length. */
-    private byte[] readGrowing(int length, MemoryBudget.Charge charge) throws IOException {
+    private byte[] readGrowing(int length, Quota.Charge charge) throws IOException {
         byte[] read = {};
         int count = 0;
         while (count < length) {
             if (count == read.length) {
                 int capacity = (int) Math.min(length, Math.max(FIRST_BYTES, 2L * count));
                 // While the array is copied, its bytes exist twice.
-                charge.cover((long) capacity + count);
+                charge.reserve((long) capacity + count);
                 read = Arrays.copyOf(read, capacity);
             }
             int more = read(read, count, read.length - count);

@@ -5,9 +5,9 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.SnapshotSource;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.jetty.MinDataRate;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotReceipt;
@@ -91,7 +91,7 @@ final class SnapshotServlet extends HttpServlet {
         if (noSlot.isPresent()) {
             throw new RefusedException(Refusal.SNAPSHOTS_TOO_MANY, noSlot.get());
         }
-        MemoryBudget.Charge charge = guard.charge(sender);
+        Quota.Charge charge = guard.charge(sender);
         try {
             CompletionStage<Void> taken = receive(newBody(request), charge, sender, request);
             return taken.whenComplete((done, failure) -> charge.close());
@@ -110,9 +110,9 @@ final class SnapshotServlet extends HttpServlet {
     }
 
     private CompletionStage<Void> receive(
-            SnapshotBody body, MemoryBudget.Charge charge, Optional<Peer> sender, HttpServletRequest request)
+            SnapshotBody body, Quota.Charge charge, Optional<Peer> sender, HttpServletRequest request)
             throws RefusedException {
-        Message message = body.readMessage(environment.config().limits().postBytes(), charge);
+        Message message = body.readMessage(environment.config().maxMessageBytes(), charge);
         Peer peer = guard.checkSnapshot(message, sender, request);
         if (peer.dialect() == Dialect.PUSH && environment.config().checksums() == Checksums.ON) {
             throw notSaved(new IOException("checksums are required, so the snapshot must come as an upload"));

@@ -4,9 +4,9 @@ import dev.rafthttp.Dialect;
 import dev.rafthttp.Direction;
 import dev.rafthttp.ServerVersion;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Batch;
 import dev.rafthttp.internal.peer.BatchReceiver;
 import dev.rafthttp.internal.peer.Extensions;
@@ -119,7 +119,7 @@ final class StreamServlet extends HttpServlet {
             if (batch.position() == Batch.Position.FIRST) {
                 ServletStreamRequest.announce(peer, stream.get().extensions(), response);
             }
-            MemoryBudget budget = environment.received().shareOf(Optional.of(peer.id()));
+            Quota budget = environment.memory().requests().of(Optional.of(peer.id()));
             BatchPost.read(environment, guard, request, batch, stream.get(), budget.open());
         } else if (batch.position() != Batch.Position.FIRST) {
             throw new RefusedException(

@@ -1,7 +1,7 @@
 package dev.rafthttp.internal.server;
 
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.protocol.Protocol;
@@ -124,7 +124,7 @@ final class UploadServlet extends HttpServlet {
         BodyBuffer.checkLength(request.getContentLengthLong(), limit);
         // A proxy may pass a body on in chunks, without its length.
         int capacity = request.getContentLengthLong() < 0 ? limit : request.getContentLength();
-        MemoryBudget.Charge charge = guard.uploadCharge(sender);
+        Quota.Charge charge = guard.uploadCharge(sender);
         try {
             charge.expect(capacity);
         } catch (MemoryLimitException e) {

@@ -134,7 +134,7 @@ class BatchPostTest {
 
             assertThat(peer.readResponse().status()).isEqualTo(413);
         }
-        assertThat(member.received.bytes()).isZero();
+        assertThat(member.received.usedBytes()).isZero();
         assertThat(post(0)).isEqualTo("204 0 0 0");
     }
 
@@ -143,10 +143,10 @@ class BatchPostTest {
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
             peer.send(Request.batch(0, 200_000).bytes());
             peer.send(new byte[100_000]);
-            await().until(() -> member.received.bytes() > 0);
+            await().until(() -> member.received.usedBytes() > 0);
         }
 
-        await().until(() -> member.received.bytes() == 0);
+        await().until(() -> member.received.usedBytes() == 0);
         assertThat(post(0)).isEqualTo("204 0 0 0");
     }
 

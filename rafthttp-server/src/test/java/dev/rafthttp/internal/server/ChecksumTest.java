@@ -8,6 +8,7 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.PeerStatus;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.codec.BlockEncoder;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -124,7 +125,7 @@ class ChecksumTest {
     /** An intact block, and then one with two messages, of which the second is damaged. */
     private byte[] blocks() throws IOException {
         ByteBuffer stream = ByteBuffer.allocate(1 << 10);
-        try (BlockEncoder encoder = new BlockEncoder(true, Optional.empty())) {
+        try (BlockEncoder encoder = new BlockEncoder(true, Optional.empty(), MemoryBudget.unlimited())) {
             stream.put(encoder.encode(ByteBuffer.wrap(frames.of(frames.message(1))), false));
             stream.put(encoder.encode(ByteBuffer.wrap(frames.of(frames.message(2), frames.message(3))), false));
         }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestReceiver;
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.raftpb.MessageType;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** An {@link Error} in any exchange ends that exchange, keeps nothing of it, and does not harm the next one. */
 class ErrorsTest {
     private static final byte[] VOTE = Frames.message(MessageType.MsgVote, 7).toByteArray();
-    private static final byte[] SNAPSHOT = SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[MemoryBudget.FREE_BYTES]);
+    private static final byte[] SNAPSHOT = SnapshotPosts.body(SnapshotPosts.MESSAGE, new byte[Quota.FREE_BYTES]);
 
     private ReceivingMember member = new ReceivingMember();
 
@@ -126,7 +126,7 @@ class ErrorsTest {
     /** No exchange is left, nothing of any is kept, and a message arrives. */
     private void assertWorks() throws IOException {
         await().untilAsserted(() -> assertThat(member.connections()).isZero());
-        assertThat(member.received.bytes()).isZero();
+        assertThat(member.received.usedBytes()).isZero();
         assertThat(ScriptedPeer.exchange(member, Request.post(VOTE.length), VOTE)
                         .status())
                 .isEqualTo(204);

@@ -9,7 +9,7 @@ import dev.rafthttp.DropReason;
 import dev.rafthttp.Lane;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.server.ScriptedPeer.Response;
@@ -47,7 +47,7 @@ class PipelineServletTest {
 
     @BeforeEach
     void start() {
-        member = new ReceivingMember(builder -> builder.maxPostBytes(LIMIT));
+        member = new ReceivingMember(builder -> builder.maxMessageBytes(LIMIT));
     }
 
     @AfterEach
@@ -211,7 +211,7 @@ class PipelineServletTest {
             peer.send(Request.post(body.length).bytes());
             peer.send(Arrays.copyOf(body, body.length - 1));
             // Now only the last byte is missing.
-            await().until(() -> member.received.bytes() >= body.length - 1 - MemoryBudget.FREE_BYTES);
+            await().until(() -> member.received.usedBytes() >= body.length - 1 - Quota.FREE_BYTES);
             peer.send(new byte[] {body[body.length - 1]});
 
             assertThat(peer.readResponse().status()).isEqualTo(204);
@@ -265,7 +265,7 @@ class PipelineServletTest {
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(member.processed).isEmpty();
-        assertThat(member.received.bytes()).isZero();
+        assertThat(member.received.usedBytes()).isZero();
     }
 
     @Test
@@ -275,8 +275,7 @@ class PipelineServletTest {
                 .build()
                 .toByteString()
                 .toByteArray();
-        MemoryBudget.Charge others = member.received.open();
-        others.cover(member.received.maxBytes());
+        member.received.charge(member.received.maxBytes());
 
         Response response = ScriptedPeer.exchange(member, Request.post(body.length), body);
 
@@ -285,11 +284,11 @@ class PipelineServletTest {
         // What is small is taken all the same.
         assertThat(ScriptedPeer.exchange(member, post(), BODY).status()).isEqualTo(204);
 
-        others.close();
+        member.received.release(member.received.maxBytes());
         assertThat(ScriptedPeer.exchange(member, Request.post(body.length), body)
                         .status())
                 .isEqualTo(204);
-        assertThat(member.received.bytes()).isZero();
+        assertThat(member.received.usedBytes()).isZero();
     }
 
     @Test
@@ -429,7 +428,7 @@ class PipelineServletTest {
     void shouldRefuseAPostAtItsFirstBytesWhenItsLengthCannotFit() throws Exception {
         member.close();
         member = new ReceivingMember();
-        member.received.open().cover(member.received.maxBytes() - (1 << 20));
+        member.received.requests().of(Optional.empty()).open().reserve(member.received.maxBytes() / 2 - (1 << 20));
 
         assertThat(ScriptedPeer.exchange(member, Request.post(2 << 20), BODY).status())
                 .isEqualTo(503);
@@ -443,10 +442,11 @@ class PipelineServletTest {
             client.send(Request.post(2 << 20).bytes());
             client.send(new byte[1 << 20]);
 
-            await().until(() -> member.received.bytes() > 0);
+            await().until(() -> member.received.usedBytes() > 0);
             assertThat(member.received
-                            .shareOf(Optional.of(ReceivingMember.PEER))
-                            .bytes())
+                            .requests()
+                            .of(Optional.of(ReceivingMember.PEER))
+                            .usedBytes())
                     .isZero();
         }
     }
@@ -457,7 +457,7 @@ class PipelineServletTest {
         int announced = 100 << 20;
         long posts = 4 * Math.max(1, Runtime.getRuntime().maxMemory() / announced);
         member.close();
-        member = new ReceivingMember(builder -> builder.maxPostBytes(announced));
+        member = new ReceivingMember(builder -> builder.maxMessageBytes(announced));
         List<ScriptedPeer> slow = new ArrayList<>();
         try {
             for (int i = 0; i < posts; i++) {

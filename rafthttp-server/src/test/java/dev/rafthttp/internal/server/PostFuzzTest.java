@@ -10,7 +10,8 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
 import dev.rafthttp.fixture.GoldenStream;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
@@ -64,7 +65,7 @@ public class PostFuzzTest {
     private static final MemberId PEER = new MemberId(GoldenStream.WRITER);
     private static final MemberId REMOVED = new MemberId(0xdead);
 
-    private static final MemoryBudget BUDGET = new MemoryBudget(256 << 10);
+    private static final Quota BUDGET = new Quota(MemoryBudget.unlimited(), "posts", 256 << 10);
     private static final List<Message> PROCESSED = new ArrayList<>();
     private static final PeerEnvironment ENVIRONMENT = environment();
     private static final Peer KNOWN = new Peer(
@@ -126,7 +127,7 @@ public class PostFuzzTest {
             }
             assertThat(statuses).hasSize(1);
             assertThat(completions).isEqualTo(1);
-            assertThat(BUDGET.bytes()).isZero();
+            assertThat(BUDGET.usedBytes()).isZero();
             if (statuses.get(0) == HttpServletResponse.SC_NO_CONTENT) {
                 assertThat(PROCESSED).containsExactly(message());
             } else {
@@ -217,7 +218,7 @@ public class PostFuzzTest {
     private static PeerEnvironment environment() {
         return new PeerEnvironment(
                 TestConfig.of(MEMBER, ClusterId.parse("cdf818194e3a8c32"))
-                        .maxPostBytes(LIMIT)
+                        .maxMessageBytes(LIMIT)
                         .build(),
                 Stubs.of(RaftCallback.class, (method, given) -> switch (method) {
                     case "process" -> {
@@ -233,8 +234,7 @@ public class PostFuzzTest {
                 Runnable::run,
                 new Random(1),
                 List.of(),
-                StreamCoupler.NONE,
-                MemoryBudget.unlimited());
+                StreamCoupler.NONE);
     }
 
     private static PeerRegistry registry() {

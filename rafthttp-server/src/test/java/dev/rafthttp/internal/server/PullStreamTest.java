@@ -264,7 +264,7 @@ class PullStreamTest {
                 assertThat(status(Lane.MSGAPP).queuedBytes()).isLessThanOrEqualTo(8L << 20);
                 assertThat(status(Lane.MSGAPP).queuedMessages()).isLessThanOrEqualTo(100);
             }
-            assertThat(status(Lane.MSGAPP).dropped()).containsKey(DropReason.QUEUE_FULL);
+            assertThat(status(Lane.MSGAPP).dropped()).containsKey(DropReason.MEMORY_LIMIT);
 
             await().until(() -> !status(Lane.MSGAPP).attached());
             assertThat(reader.isCut()).isTrue();

@@ -9,7 +9,6 @@ import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -38,8 +37,8 @@ class RaftHttpServerTest {
             .closeTimeout(Duration.ofSeconds(2))
             .build();
 
-    private final TransportRuntime runtime = new TransportRuntime(
-            CONFIG, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+    private final TransportRuntime runtime =
+            new TransportRuntime(CONFIG, new RecordingCallback(), List.of(), StreamCoupler.NONE);
     private final QueuedThreadPool threads = (QueuedThreadPool) runtime.threads();
     private final ReceivingMember member = new ReceivingMember(builder -> builder.closeTimeout(Duration.ofSeconds(2)));
 

@@ -12,10 +12,10 @@ import dev.rafthttp.RemovedMemberException;
 import dev.rafthttp.SnapshotStatus;
 import dev.rafthttp.fixture.Backpressure;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.peer.Peer;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.PeerRegistry;
@@ -65,7 +65,7 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
     final Map<MemberId, Peer> peers = new ConcurrentHashMap<>();
     final Set<MemberId> removed = ConcurrentHashMap.newKeySet();
     final Backpressure backpressure = new Backpressure(processed::add);
-    final MemoryBudget received = new MemoryBudget(256 << 20);
+    final MemoryBudget received;
     volatile boolean running = true;
 
     /** Whether a member that introduces itself becomes a remote. */
@@ -127,7 +127,8 @@ final class ReceivingMember implements RaftCallback, PeerRegistry, AutoCloseable
         TransportConfig config = configured
                 .apply(TestConfig.of(id, new ClusterId(0xcafe)).streamTimeout(Duration.ofMinutes(1)))
                 .build();
-        runtime = new TransportRuntime(config, this, List.of(new Metrics()), coupler, received);
+        received = config.memory();
+        runtime = new TransportRuntime(config, this, List.of(new Metrics()), coupler);
         environment = runtime.environment();
         runtime.start();
         addPeer(peer);

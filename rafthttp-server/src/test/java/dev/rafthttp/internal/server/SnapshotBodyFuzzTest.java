@@ -3,8 +3,9 @@ package dev.rafthttp.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.AccessLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.jetty.MinDataRate;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Cost;
@@ -39,13 +40,13 @@ public class SnapshotBodyFuzzTest {
     }
 
     private static void check(byte[] input) {
-        MemoryBudget budget = new MemoryBudget(BUDGET);
+        Quota budget = new Quota(MemoryBudget.unlimited(), "snapshots", BUDGET);
         SnapshotBody body = new SnapshotBody(
                 new SequenceInputStream(Collections.enumeration(RandomChunks.of(input).stream()
                         .map(piece -> (InputStream) new ByteArrayInputStream(piece))
                         .toList())),
                 new MinDataRate(AccessLimits.DEFAULT, () -> 0));
-        try (MemoryBudget.Charge charge = budget.open()) {
+        try (Quota.Charge charge = budget.open()) {
             Message message = body.readMessage(LIMIT, charge);
             int end = Long.BYTES + Math.toIntExact(ByteBuffer.wrap(input).getLong());
             assertThat(message).isEqualTo(Message.parseFrom(Arrays.copyOfRange(input, Long.BYTES, end)));
@@ -55,6 +56,6 @@ public class SnapshotBodyFuzzTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        assertThat(budget.bytes()).isZero();
+        assertThat(budget.usedBytes()).isZero();
     }
 }

@@ -76,7 +76,7 @@ class SnapshotServletTest {
 
     @BeforeEach
     void start() {
-        member = new ReceivingMember(builder -> builder.maxPostBytes(LIMIT));
+        member = new ReceivingMember(builder -> builder.maxMessageBytes(LIMIT));
         store = new FileSnapshotStore(folder);
         member.snapshots = store;
     }
@@ -113,7 +113,7 @@ class SnapshotServletTest {
                 ReceivingMember.PEER,
                 Dialect.ETCD,
                 StreamCoupler.NONE,
-                builder -> builder.maxPostBytes(LIMIT));
+                builder -> builder.maxMessageBytes(LIMIT));
         member.joining = true;
         member.snapshots = store;
         try (ScriptedPeer peer = new ScriptedPeer(member.url())) {
@@ -519,7 +519,7 @@ class SnapshotServletTest {
     @Test
     void shouldTakeMemoryForWhatArrivedOnlyWhenAMessageAnnouncesMuch() throws Exception {
         member.close();
-        member = new ReceivingMember(builder -> builder.maxPostBytes(1 << 30));
+        member = new ReceivingMember(builder -> builder.maxMessageBytes(1 << 30));
         List<ScriptedPeer> slow = new ArrayList<>();
         try {
             for (int i = 1; i < SnapshotSlots.PER_SENDER; i++) {

@@ -10,7 +10,6 @@ import dev.rafthttp.fixture.ManualRepeats;
 import dev.rafthttp.fixture.RecordingCallback;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.fixture.TestConfig;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.jetty.TransportRuntime;
@@ -61,8 +60,7 @@ class TlsReloadTest {
         untrusted = other.mutual(folder, "unauthenticated client", "127.0.0.1");
         TransportConfig config = repeats.build(
                 TestConfig.of(new MemberId(1), new ClusterId(0xcafe)).tls(files));
-        runtime = new TransportRuntime(
-                config, new RecordingCallback(), List.of(), StreamCoupler.NONE, MemoryBudget.unlimited());
+        runtime = new TransportRuntime(config, new RecordingCallback(), List.of(), StreamCoupler.NONE);
         server = new RaftHttpServer(
                 runtime,
                 new EventLoop(runtime.threads()),

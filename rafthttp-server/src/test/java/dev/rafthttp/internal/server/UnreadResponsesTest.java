@@ -49,7 +49,7 @@ class UnreadResponsesTest {
                 ReceivingMember.PEER,
                 dialect,
                 StreamCoupler.NONE,
-                builder -> builder.maxMessageBytes(LIMIT).maxPostBytes(LIMIT));
+                builder -> builder.maxMessageBytes(LIMIT));
         HttpConfiguration http = new HttpConfiguration();
         http.setMaxResponseHeaderSize(2 * PADDING_BYTES);
         http.addCustomizer((request, response) -> {

@@ -7,7 +7,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.fixture.CountedDeflate;
 import dev.rafthttp.fixture.RecordingCallback;
-import dev.rafthttp.internal.codec.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.server.ScriptedPeer.Request;
 import dev.rafthttp.internal.snapshot.UploadHeaders;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** How the bodies of parts are read. */
 class UploadServletTest {
-    private final MemoryBudget budget;
+    private final Quota budget;
     private final CountedDeflate deflate = new CountedDeflate();
 
     @AutoClose
@@ -52,9 +52,10 @@ class UploadServletTest {
                 .streamTimeout(Duration.ofMinutes(1))
                 .snapshotTimeout(Duration.ofMinutes(5))
                 .listen("127.0.0.1", 0)
+                .maxMemoryBytes(256 << 20)
                 .snapshotReceiver(new FileSnapshotStore(folder))
                 .build(new RecordingCallback());
-        budget = TransportInternals.of(member).runtime().environment().received();
+        budget = TransportInternals.of(member).runtime().environment().memory().requests();
         member.addPeer(ReceivingMember.PEER, List.of(URI.create("http://127.0.0.1:9")));
         member.start();
         peer = new ScriptedPeer(member.urls().get(0));
@@ -94,25 +95,25 @@ class UploadServletTest {
                 .with("Expect", "100-continue")
                 .bytes());
         assertThat(peer.readHeaders().status()).isEqualTo(100);
-        assertThat(budget.bytes()).isZero();
+        assertThat(budget.usedBytes()).isZero();
 
         peer.send(Arrays.copyOf(body, body.length - 1));
-        await().until(() -> budget.bytes() > body.length / 2);
-        assertThat(budget.shareOf(Optional.of(ReceivingMember.PEER)).bytes()).isZero();
+        await().until(() -> budget.usedBytes() > body.length / 2);
+        assertThat(budget.of(Optional.of(ReceivingMember.PEER)).usedBytes()).isZero();
 
         peer.close();
-        await().until(() -> budget.bytes() == 0);
+        await().until(() -> budget.usedBytes() == 0);
     }
 
     @Test
     void shouldTakeAPartWhenTheUploadsOfAnotherPeerHoldAllTheMemoryThatTheyCan() throws IOException {
         MemberId greedy = new MemberId(3);
         member.addPeer(greedy, List.of(URI.create("http://127.0.0.1:9")));
-        MemoryBudget share = budget.shareOf(Optional.empty()).shareOf(Optional.of(greedy));
+        Quota share = budget.of(Optional.empty()).of(Optional.of(greedy));
         byte[] body = new byte[UploadRequest.MAX_PART_BYTES];
-        try (MemoryBudget.Charge held = share.open();
+        try (Quota.Charge held = share.open();
                 ScriptedPeer other = new ScriptedPeer(member.urls().get(0))) {
-            held.cover(share.maxBytes() - MemoryBudget.FREE_BYTES);
+            held.reserve(share.maxBytes() - Quota.FREE_BYTES);
             Request offer = request("POST", Protocol.UPLOADS_PATH)
                     .with(Protocol.SERVER_FROM, "3")
                     .with(UploadHeaders.SNAPSHOT, "1-1");
@@ -155,7 +156,7 @@ class UploadServletTest {
         peer.send(body);
 
         assertThat(peer.readResponse().status()).isEqualTo(status);
-        assertThat(budget.bytes()).isZero();
+        assertThat(budget.usedBytes()).isZero();
         assertThat(deflate.nativeBytes()).isZero();
     }
 
@@ -172,6 +173,6 @@ class UploadServletTest {
         }
 
         assertThat(peer.readResponse().status()).isEqualTo(status);
-        assertThat(budget.bytes()).isZero();
+        assertThat(budget.usedBytes()).isZero();
     }
 }

@@ -5,7 +5,6 @@ import dev.rafthttp.bench.load.MsgApps;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.internal.codec.MsgAppV2Encoder;
 import dev.rafthttp.raftpb.Message;
@@ -67,8 +66,7 @@ public class CodecBenchmark {
     }
 
     private static MsgAppV2Decoder decoder() {
-        return new MsgAppV2Decoder(
-                Link.RECEIVER.value(), Link.SENDER.value(), FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        return new MsgAppV2Decoder(Link.RECEIVER.value(), Link.SENDER.value(), FrameLimits.DEFAULT);
     }
 
     /** Builds the messages and the decoder input. All messages share the same entry data. */
@@ -118,7 +116,7 @@ public class CodecBenchmark {
         long written = 0;
         for (int i = 0; i <= MESSAGES; i++) {
             encoder.encode(messages.get(i), batch);
-            if (batch.isFull()) {
+            if (batch.size() >= FrameBuffer.BATCH_BYTES) {
                 written += drop();
             }
         }

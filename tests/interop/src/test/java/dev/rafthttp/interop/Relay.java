@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class Relay implements AutoCloseable {
     private static final Duration API_TIMEOUT = Duration.ofMinutes(1);
 
-    private static final Pattern STREAM_TIMEOUT = Pattern.compile(": no (byte|acknowledgement) for [0-9]+ ms");
+    private static final Pattern STREAM_TIMEOUT = Pattern.compile(": no (data|acknowledgement) for [0-9]+ ms");
     private static final Pattern REQUEST_TIMEOUT = Pattern.compile("no response to .* is closed: .*(?i:timeout)");
     private static final Pattern WARNING = Pattern.compile("^\\S+ (WARN|ERROR) ");
 

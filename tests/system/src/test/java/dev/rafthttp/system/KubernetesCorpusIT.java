@@ -13,7 +13,6 @@ import dev.rafthttp.admin.config.TransportSettings;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.sidecar.SidecarOptions;
@@ -94,8 +93,7 @@ class KubernetesCorpusIT extends SidecarFixture {
     private static List<Message> corpus() throws IOException {
         List<Message> messages = new ArrayList<>();
         try (InputStream stream = new ZstdInputStream(KubernetesCorpus.openCompressed());
-                FrameDecoder decoder =
-                        new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT, MemoryBudget.unlimited())) {
+                FrameDecoder decoder = new MsgAppV2Decoder(FOLLOWER, LEADER, FrameLimits.DEFAULT)) {
             decoder.decode(ByteBuffer.wrap(stream.readAllBytes()), new FrameSink() {
                 @Override
                 public boolean message(Message message, int encodedBytes) {

@@ -3,7 +3,6 @@ package dev.rafthttp.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.Checksums;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.cli.options.Commands;
 import dev.rafthttp.cli.options.Listeners;
@@ -96,14 +95,14 @@ class TransportOptionsTest {
         TransportConfig config = transport("$LAB --peer-proxy-url=http://proxy:3128 --peer-checksums=on"
                 + " --peer-compression=zstd --peer-unreachable-timeout=2.5s --peer-proxied-stream-age=1m30s"
                 + " --peer-snapshot-timeout=1h --slow-delay=1500us --shutdown-grace=7s --snapshot-rate=1MiB"
-                + " --max-message-bytes=2MiB --max-post-bytes=4096 --deliver-unknown-types");
+                + " --max-message-bytes=2MiB  --deliver-unknown-types");
 
         assertThat(config.forwardProxy()).contains(URI.create("http://proxy:3128"));
         assertThat(config.checksums()).isEqualTo(Checksums.ON);
         assertThat(config.compression()).isPresent();
         assertThat(config.unknownTypes()).isTrue();
         assertThat(config.snapshotRate()).isEqualTo(1 << 20);
-        assertThat(config.limits()).returns(2 << 20, HeapLimits::messageBytes).returns(4096, HeapLimits::postBytes);
+        assertThat(config.maxMessageBytes()).isEqualTo(2 << 20);
         assertThat(config.timers())
                 .returns(Duration.ofMillis(2500), Timers::unreachableTimeout)
                 .returns(Duration.ofSeconds(90), Timers::proxiedStreamAge)

@@ -15,11 +15,13 @@ import dev.rafthttp.admin.http.ReaderLimit;
 import dev.rafthttp.admin.http.RejectionLog;
 import dev.rafthttp.admin.http.ServiceThreads;
 import dev.rafthttp.admin.http.SnapshotRateApi;
+import dev.rafthttp.admin.metrics.Collectors;
 import dev.rafthttp.admin.metrics.MetricsApi;
 import dev.rafthttp.admin.safety.SafetyWatch;
 import dev.rafthttp.admin.tap.Tap;
 import io.prometheus.metrics.model.registry.Collector;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,8 +87,10 @@ public final class AdminApi implements AutoCloseable {
         this.subject = subject;
         events = new EventsApi(instruments.events());
         faults = new FaultsApi(instruments.faults(), subject::named);
+        List<Collector> collectors = new ArrayList<>(subject.metrics());
+        collectors.addAll(Collectors.memory());
         metrics = new MetricsApi(
-                instruments.metrics(), instruments.raft(), instruments.safety().metrics(subject.metrics()));
+                instruments.metrics(), instruments.raft(), instruments.safety().metrics(collectors));
         health = new Health(subject::threads);
         Handler all =
                 new ReaderLimit(ApiSettings.MAX_READERS, new Router(version, endpoints), Tap.PATH, EventsApi.PATH);

@@ -2,8 +2,8 @@ package dev.rafthttp.admin.config;
 
 import dev.rafthttp.AccessLimits;
 import dev.rafthttp.ClusterId;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.server.BuilderInternals;
 import dev.rafthttp.transport.JettyRaftTransport;
 import java.util.function.Consumer;
 
@@ -41,8 +41,8 @@ public record TransportSettings(
         return builder;
     }
 
-    /** Returns the resulting memory limits, which are the same for every member. */
-    public HeapLimits limits() {
-        return builder(new MemberId(1), new ClusterId(1)).limits();
+    /** Returns the message size limit that results from these settings. */
+    public int maxMessageBytes() {
+        return ((BuilderInternals) builder(new MemberId(1), new ClusterId(1))).messageLimit();
     }
 }

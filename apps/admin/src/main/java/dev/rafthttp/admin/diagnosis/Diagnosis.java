@@ -9,6 +9,8 @@ import dev.rafthttp.TransportStatus.Removal;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.raft.RaftStatus;
 import dev.rafthttp.admin.raft.RaftStatus.State;
+import dev.rafthttp.internal.util.LogText;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -28,6 +30,8 @@ public final class Diagnosis {
 
     /** Raft may start with a few messages that reveal no state, such as forwarded proposals. */
     private static final long MIN_UNINTERPRETED = 100;
+    /** Raft recovers from a shorter burst by itself. */
+    private static final Duration SUSTAINED_PRESSURE = Duration.ofSeconds(3);
 
     private final Function<MemberId, String> names;
     private final Map<Kind, List<String>> found = new EnumMap<>(Kind.class);
@@ -46,6 +50,7 @@ public final class Diagnosis {
         UNRESPONSIVE(true),
         SNAPSHOT_FAILING(true),
         LAG(false),
+        MEMORY_PRESSURE(false),
         QUEUE_OVERFLOWING(false),
         STREAM_DETACHED(false),
         SLOW_LINK(false),
@@ -84,15 +89,12 @@ public final class Diagnosis {
                         + cause);
     }
 
-    /** Records that a peer's send queue overflows repeatedly. */
-    public void queueOverflowing(MemberId peer, long queueBytes) {
+    /** Reports that entries to a peer are repeatedly dropped from its queue. */
+    public void queueOverflowing(MemberId peer) {
         add(
                 Kind.QUEUE_OVERFLOWING,
-                String.format(
-                        Locale.ROOT,
-                        "The send queue to %s keeps overflowing (%.1f MiB): lower Raft's in-flight limit (MaxInflightBytes in etcd's Raft) to half of that, or increase the heap",
-                        name(peer),
-                        queueBytes / (double) (1 << 20)));
+                "The send queue to " + name(peer) + " keeps overflowing: lower Raft's in-flight limits"
+                        + " (MaxInflightMsgs and MaxInflightBytes in etcd's Raft), or increase the heap");
     }
 
     /** Records that the relay has no route to a cluster member. */
@@ -106,11 +108,23 @@ public final class Diagnosis {
         checkLeader(raft);
         checkMembers(raft);
         checkLag(raft);
+        transports.stream().findFirst().map(TransportStatus::memory).ifPresent(this::checkMemory);
         transports.forEach(transport -> transport.peers().forEach(peer -> checkLink(transport.member(), peer)));
         List<Problem> problems = new ArrayList<>();
         found.forEach((kind, messages) -> messages.forEach(message -> problems.add(
                 new Problem(kind.name().toLowerCase(Locale.ROOT), kind.critical ? "critical" : "warning", message))));
         return problems;
+    }
+
+    private void checkMemory(TransportStatus.Memory memory) {
+        if (memory.pressure().compareTo(SUSTAINED_PRESSURE) >= 0) {
+            add(
+                    Kind.MEMORY_PRESSURE,
+                    "The memory budget of " + LogText.size(memory.limitBytes()) + " has been short for "
+                            + memory.pressure().toSeconds()
+                            + " s, so entries are dropped or delayed: look for a slow member,"
+                            + " lower Raft's in-flight limit (MaxInflightBytes in etcd's Raft), or increase the heap");
+        }
     }
 
     private void checkLeader(RaftStatus raft) {

@@ -1,6 +1,6 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.raftpb.Message;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
@@ -37,7 +37,7 @@ final class DelayedMessages implements AutoCloseable {
      * @return false if the queue is full or closed
      */
     boolean offer(Message message, long nanos, Supplier<CompletionStage<Void>> sender) {
-        long size = DecodedSize.heapBytes(message);
+        long size = MessageSize.heapBytes(message);
         long number = messages.incrementAndGet();
         if (bytes.addAndGet(size) > MAX_BYTES || number > MAX_MESSAGES) {
             release(size);

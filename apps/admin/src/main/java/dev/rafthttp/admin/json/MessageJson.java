@@ -2,7 +2,6 @@ package dev.rafthttp.admin.json;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
@@ -24,8 +23,6 @@ public final class MessageJson {
     /** The media type. */
     public static final String CONTENT_TYPE = "application/json";
 
-    private static final JsonFormat.Printer PRINTER =
-            JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
     private static final JsonFormat.Parser PARSER = JsonFormat.parser();
 
     /** An ID that cannot be decimal. */
@@ -35,29 +32,17 @@ public final class MessageJson {
 
     /** Writes a message on one line. Fields that are not set are left out. */
     public static String print(Message message) {
-        String named;
-        try {
-            named = PRINTER.print(message);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException("a message that has no JSON form", e);
-        }
-        if (!UnnamedFields.isAnyIn(message)) {
-            return named;
-        }
-        JsonObject json = JsonParser.parseString(named).getAsJsonObject();
-        UnnamedFields.write(message, json);
-        return json.toString();
+        return new MessageJsonEncoder().text("{").fields(message).text("}").remainingText();
     }
 
     /** Writes a received message as the node gets it: in a group, with {@code group} and the sending {@code member} first. */
     public static String print(Envelope envelope) {
-        String message = print(envelope.message());
-        if (envelope.group() == Envelope.NO_GROUP) {
-            return message;
-        }
-        return "{\"group\":\"" + Long.toUnsignedString(envelope.group()) + "\",\"member\":\""
-                + Long.toUnsignedString(envelope.peer().value()) + (message.equals("{}") ? "\"" : "\",")
-                + message.substring(1);
+        return new MessageJsonEncoder()
+                .text("{")
+                .route(envelope)
+                .fields(envelope.message())
+                .text("}")
+                .remainingText();
     }
 
     /** Writes the fields of a line of the tap or of a trace: in a group {@code group}, {@code from} and {@code to}; then {@code message}. */

@@ -1,10 +1,8 @@
 package dev.rafthttp.admin.json;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
@@ -15,7 +13,6 @@ import com.google.protobuf.UnknownFieldSet;
 import java.util.Base64;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,61 +28,15 @@ final class UnnamedFields {
 
     private UnnamedFields() {}
 
-    static boolean isAnyIn(MessageOrBuilder message) {
-        if (!message.getUnknownFields().asMap().isEmpty()) {
-            return true;
-        }
-        for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
-            if (field.getKey().getJavaType() == JavaType.MESSAGE) {
-                for (Object each :
-                        field.getKey().isRepeated() ? (List<?>) field.getValue() : List.of(field.getValue())) {
-                    if (isAnyIn((MessageOrBuilder) each)) {
-                        return true;
-                    }
-                }
-            }
-        }
-        return false;
-    }
-
-    /** Adds these fields to a message's JSON, which already has all named fields. */
-    static void write(MessageOrBuilder message, JsonObject json) {
-        UnknownFieldSet unnamed = message.getUnknownFields();
-        if (!unnamed.asMap().isEmpty()) {
-            UnknownFieldSet.Builder rest = unnamed.toBuilder();
-            for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-                Integer number = field.getJavaType() == JavaType.ENUM ? loneNumber(message, field) : null;
-                if (number != null) {
-                    json.addProperty(field.getName(), number);
-                    rest.clearField(field.getNumber());
-                }
-            }
-            ByteString left = rest.build().toByteString();
-            if (!left.isEmpty()) {
-                json.addProperty(NAME, Base64.getEncoder().encodeToString(left.toByteArray()));
-            }
-        }
-        message.getAllFields().forEach((field, value) -> {
-            if (field.getJavaType() == JavaType.MESSAGE && field.isRepeated()) {
-                JsonArray array = json.getAsJsonArray(field.getName());
-                for (int i = 0; i < array.size(); i++) {
-                    write(
-                            (MessageOrBuilder) ((List<?>) value).get(i),
-                            array.get(i).getAsJsonObject());
-                }
-            } else if (field.getJavaType() == JavaType.MESSAGE) {
-                write((MessageOrBuilder) value, json.getAsJsonObject(field.getName()));
-            }
-        });
-    }
-
     /**
      * The number of an enum's value without a name, if the field has no other value. Proto2 keeps it among the unknown
      * fields.
      */
-    private static @Nullable Integer loneNumber(MessageOrBuilder message, FieldDescriptor field) {
+    static @Nullable Integer enumNumber(MessageOrBuilder message, FieldDescriptor field) {
         UnknownFieldSet.Field values = message.getUnknownFields().getField(field.getNumber());
-        if (message.hasField(field) || values.getVarintList().size() != 1) {
+        if (field.getJavaType() != JavaType.ENUM
+                || message.hasField(field)
+                || values.getVarintList().size() != 1) {
             return null;
         }
         long value = values.getVarintList().get(0);

@@ -1,8 +1,10 @@
 package dev.rafthttp.admin.metrics;
 
+import dev.rafthttp.internal.memory.MemoryBudget;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -43,6 +45,17 @@ public final class Collectors {
                 .labelNames(labels)
                 .callback(counter -> values.accept((count, labelValues) -> counter.call((double) count, labelValues)))
                 .build();
+    }
+
+    /** Creates the gauges for the process's memory budget. */
+    public static List<Collector> memory() {
+        MemoryBudget budget = MemoryBudget.ofProcess();
+        return List.of(
+                gauge(
+                        "rafthttp_memory_used_bytes",
+                        "Memory used by queued and in-flight messages and their buffers",
+                        budget::usedBytes),
+                gauge("rafthttp_memory_limit_bytes", "Size of the memory budget", budget::maxBytes));
     }
 
     /** Creates the counter for peer port connections that were closed because of a limit. */

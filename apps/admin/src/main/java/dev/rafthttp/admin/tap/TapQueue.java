@@ -2,7 +2,7 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.codec.DecodedSize;
+import dev.rafthttp.internal.codec.MessageSize;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -48,7 +48,7 @@ final class TapQueue implements PagedResponse.Pages {
         if (!filter.matches(message)) {
             return;
         }
-        int size = DecodedSize.weight(message.message());
+        int size = MessageSize.of(message.message());
         synchronized (this) {
             if (queue.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !queue.isEmpty())) {
                 // No signal needed: the queued messages have already triggered the page that reports this drop.

@@ -11,16 +11,33 @@ import dev.rafthttp.PeerStatus;
 import dev.rafthttp.TransportStatus;
 import dev.rafthttp.admin.diagnosis.Diagnosis;
 import dev.rafthttp.admin.diagnosis.Problem;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the problems derived from observed messages and links. */
 class DiagnosisTest extends ObserverFixture {
     private final Diagnosis diagnosis = new Diagnosis(MemberId::toString);
+
+    private static TransportStatus.Memory memory(int pressureSeconds) {
+        return new TransportStatus.Memory(0, 128 << 20, 32 << 20, Duration.ofSeconds(pressureSeconds));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 0", "3, 1"})
+    void shouldWarnOnlyWhenMemoryPressureIsSustained(int seconds, int warnings) {
+        commit(0, A, 2, 5, B, C);
+        var transport = new TransportStatus(A, new ClusterId(1), List.of(), memory(seconds), Optional.empty());
+
+        assertThat(diagnosis.problems(observer.status(), List.of(transport)))
+                .hasSize(warnings)
+                .allSatisfy(problem -> assertThat(problem.message()).contains("memory budget of 128 MiB"));
+    }
 
     private List<String> problems() {
         return diagnosis.problems(observer.status(), List.of()).stream()
@@ -74,7 +91,8 @@ class DiagnosisTest extends ObserverFixture {
                 status(C, lanes, Optional.of(new PeerStatus.MessageLimits(1000, 990))));
 
         assertThat(diagnosis.problems(
-                        observer.status(), List.of(new TransportStatus(A, new ClusterId(1), peers, Optional.empty()))))
+                        observer.status(),
+                        List.of(new TransportStatus(A, new ClusterId(1), peers, memory(0), Optional.empty()))))
                 .containsExactly(new Problem(
                         "limits_differ",
                         "warning",

@@ -5,6 +5,7 @@ import dev.rafthttp.ClusterId;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.admin.config.PeerEncoding;
 import dev.rafthttp.admin.config.TransportSettings;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.spi.Compression;
 import dev.rafthttp.transport.JettyRaftTransport;
 import dev.rafthttp.zstd.ZstdCompression;
@@ -28,7 +29,7 @@ public final class TransportOptions {
     private static final String SNAPSHOT_TIMEOUT = "--peer-snapshot-timeout";
     private static final String SLOW_DELAY = "--slow-delay";
     private static final String MAX_MESSAGE_BYTES = "--max-message-bytes";
-    private static final String MAX_POST_BYTES = "--max-post-bytes";
+
     private static final String SHUTDOWN_GRACE = "--shutdown-grace";
 
     /** The values of {@code --peer-compression}. */
@@ -98,16 +99,8 @@ public final class TransportOptions {
             names = MAX_MESSAGE_BYTES,
             paramLabel = "SIZE",
             converter = Converters.Size.class,
-            description = "Maximum size of a message. Default: 1/8 of the heap, at most 512MiB.")
+            description = "Lowers the maximum size of a message. Default: 1/8 of the heap, at most 512MiB.")
     private @Nullable Long maxMessageBytes;
-
-    @Option(
-            names = MAX_POST_BYTES,
-            paramLabel = "SIZE",
-            converter = Converters.Size.class,
-            description = "Maximum size of a posted message, excluding snapshot data. Default: 1/16 of the heap, at"
-                    + " most 64MiB.")
-    private @Nullable Long maxPostBytes;
 
     @Option(
             names = SHUTDOWN_GRACE,
@@ -122,7 +115,7 @@ public final class TransportOptions {
     public TransportSettings settings() {
         JettyRaftTransport.Builder scratch = scratchBuilder();
         applyTo(scratch);
-        set(MAX_POST_BYTES, maxPostBytes, any -> scratch.limits());
+        set(MAX_MESSAGE_BYTES, maxMessageBytes, MemoryBudget.ofProcess()::checkMessageLimit);
         return TransportSettings.DEFAULT
                 .withEncoding(new PeerEncoding(checksums, loadCompression()))
                 .with(this::applyTo);
@@ -145,7 +138,7 @@ public final class TransportOptions {
         set(SNAPSHOT_TIMEOUT, snapshotTimeout, builder::snapshotTimeout);
         set(SNAPSHOT_RATE, snapshotRate, builder::snapshotRate);
         set(MAX_MESSAGE_BYTES, maxMessageBytes, builder::maxMessageBytes);
-        set(MAX_POST_BYTES, maxPostBytes, builder::maxPostBytes);
+
         set(SHUTDOWN_GRACE, grace, builder::closeTimeout);
     }
 

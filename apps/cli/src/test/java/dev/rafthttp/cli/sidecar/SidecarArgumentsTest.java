@@ -172,9 +172,8 @@ class SidecarArgumentsTest {
         $LAB --peer-unreachable-timeout=1ms     | --peer-unreachable-timeout: the unreachable timeout is 0.001s, but must be between 0.1s and
         $LAB --shutdown-grace=0                 | --shutdown-grace: the close timeout is 0s, but must be between 0.001s and
         $LAB --max-message-bytes=1MB            | --max-message-bytes "1MB": expected an integer with an optional unit
-        $LAB --max-message-bytes=1TiB           | --max-message-bytes: the message limit is 1099511627776 bytes: expected 1024 to
-        $LAB --max-post-bytes=999999999999GiB   | --max-post-bytes "999999999999GiB": size exceeds the maximum
-        $LAB --max-post-bytes=2MiB --max-message-bytes=1MiB | --max-post-bytes: the post limit is 2097152 bytes, above the message limit
+        $LAB --max-message-bytes=1TiB           | --max-message-bytes: message size limit of 1099511627776 bytes exceeds the
+        $LAB --max-message-bytes=999999999999GiB   | --max-message-bytes "999999999999GiB": size exceeds the maximum
         $LAB --snapshot-rate=31KiB              | --snapshot-rate: snapshot rate is 31744 bytes per second: expected at least 32768
         $LAB --peer-proxy-url=https://proxy:1   | --peer-proxy-url: forward proxy "https://proxy:1" is not of the form
         $LAB --peer-checksums=on --peer-dialect=etcd | --peer-checksums on cannot be combined with --peer-dialect etcd
@@ -233,7 +232,7 @@ class SidecarArgumentsTest {
                 "--peer=1=http://user:a,hunter2@a:1",
                 "--peer=1=http://user:hunter2,b@a:1",
                 "--slow-delay --peer-proxy-url=http://user:hunter2@proxy:3128",
-                "--max-post-bytes=http://user:hunter2@proxy:3128"
+                "--max-message-bytes=http://user:hunter2@proxy:3128"
             })
     void shouldRedactPasswordsInErrors(String option) {
         assertThat(error("$LAB " + option)).doesNotContain("hunter2");

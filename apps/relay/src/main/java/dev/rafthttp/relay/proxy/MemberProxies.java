@@ -17,7 +17,6 @@ import dev.rafthttp.internal.util.SystemScheduler;
 import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.FileSnapshotStore;
-import dev.rafthttp.transport.ReceiveBudget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -56,8 +55,6 @@ public final class MemberProxies implements AutoCloseable {
     private final RelayThreads threads;
 
     /** One budget for all member proxies, because they share a heap. */
-    private final ReceiveBudget received;
-
     private final TransportSettings settings;
 
     /** Distinguishes this run from every other relay and run. */
@@ -99,7 +96,7 @@ public final class MemberProxies implements AutoCloseable {
         this.settings = settings;
         this.faults = faults;
         this.uploads = uploads;
-        this.received = new ReceiveBudget(settings.limits().receiveBytes());
+
         this.events = new RelayEvents(
                 log, topology, (task, millis) -> timer.schedule(task, TimeUnit.MILLISECONDS.toNanos(millis)));
         this.couplings = new Couplings(topology, this::streams, timer, events, new Targets());
@@ -231,7 +228,6 @@ public final class MemberProxies implements AutoCloseable {
                 relay,
                 grace,
                 settings,
-                received,
                 handler -> wrap(member.id(), handler));
         proxies.put(member.id(), proxy);
         return proxy;

@@ -19,7 +19,6 @@ import dev.rafthttp.relay.threads.RelayThreads;
 import dev.rafthttp.relay.traffic.Traffic;
 import dev.rafthttp.spi.SnapshotReceiver;
 import dev.rafthttp.transport.JettyRaftTransport;
-import dev.rafthttp.transport.ReceiveBudget;
 import java.net.URI;
 import java.time.Duration;
 import java.util.HashSet;
@@ -65,7 +64,6 @@ public final class MemberProxy implements AutoCloseable {
      * @param events are told what its frontend refuses, and of its snapshots
      * @param threads shared by all member proxies
      * @param relay the name of this run, for its own requests
-     * @param received shared by all member proxies
      * @param wrapper wraps the handler of the frontend
      */
     MemberProxy(
@@ -81,7 +79,6 @@ public final class MemberProxy implements AutoCloseable {
             String relay,
             Duration grace,
             TransportSettings settings,
-            ReceiveBudget received,
             UnaryOperator<Handler> wrapper) {
         this.member = member;
         this.topology = topology;
@@ -89,8 +86,7 @@ public final class MemberProxy implements AutoCloseable {
         this.paths = uploads.isPresent() ? topology.paths().withUploads() : topology.paths();
         JettyRaftTransport.Builder builder = builder(member, topology, grace, settings)
                 .executor(threads.pool())
-                .scheduler(threads.timer())
-                .receiveBudget(received);
+                .scheduler(threads.timer());
         ((BuilderInternals) builder).coupler(couplings.of(member.id(), crossing));
         uploads.ifPresent(builder::snapshotReceiver);
         traffic.streamsOf(member.id()).forEach(builder::listener);

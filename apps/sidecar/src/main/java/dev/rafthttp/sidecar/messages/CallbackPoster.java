@@ -3,11 +3,12 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.internal.net.UrlHost;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.RateLimitedLogger;
 import dev.rafthttp.sidecarclient.internal.LocalConnector;
 import dev.rafthttp.sidecarclient.internal.NodeFrameEncoder;
-import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import dev.rafthttp.sidecarclient.internal.TokenFile;
 import dev.rafthttp.sidecarclient.internal.TrustedCa;
 import java.io.IOException;
@@ -56,9 +57,6 @@ public final class CallbackPoster implements NodeLink {
     /** For a whole exchange. An idle timeout is not enough, because a response that trickles in is never idle. */
     private static final long TIMEOUT_MILLIS = 30_000;
 
-    /** A post takes no further message once it has this size. Large enough to amortize the round trip. */
-    private static final int BATCH_BYTES = 64 << 10;
-
     /** By default Jetty collects the headers of a response until the heap is full. */
     private static final int MAX_HEADER_BYTES = 8 << 10;
 
@@ -79,11 +77,6 @@ public final class CallbackPoster implements NodeLink {
     // Belong to the owner of the post.
     /** Null while no node is attached. */
     private @Nullable NodeInbox inbox;
-
-    /** A large message that is posted alone, so that the node's body limit affects no other. */
-    private @Nullable Envelope deferred;
-
-    private final NodeFrameEncoder frames = new NodeFrameEncoder();
 
     /** Whether the current outage has been logged. */
     private boolean warned;
@@ -187,33 +180,25 @@ public final class CallbackPoster implements NodeLink {
     /** Starts the next post. Returns false if there is nothing to post. */
     private boolean postFrom(NodeInbox source) {
         if (source.isClosed()) {
-            forgetInbox();
+            inbox = null;
             probe();
             return true;
         }
-        List<Envelope> messages = new ArrayList<>();
-        if (deferred != null) {
-            messages.add(deferred);
-            deferred = null;
-        } else {
-            ReceivedSnapshot snapshot = source.takeSnapshot(consumer);
-            if (snapshot != null) {
-                postSnapshot(source, snapshot);
-                return true;
-            }
-            int count = source.take(new Batch(messages));
-            if (count > 1 && NodeFrames.size(messages.get(count - 1)) > BATCH_BYTES) {
-                deferred = messages.remove(count - 1);
-            }
+        ReceivedSnapshot snapshot = source.takeSnapshot(consumer);
+        if (snapshot != null) {
+            postSnapshot(source, snapshot);
+            return true;
         }
-        if (!messages.isEmpty()) {
-            postMessages(source, messages);
+        // A large message is posted alone, so that the node's body limit affects no other.
+        MessageQueue.Batch batch = source.poll();
+        if (batch != null) {
+            postMessages(source, batch);
         }
-        return !messages.isEmpty();
+        return batch != null;
     }
 
     private void probe() {
-        post(encode(List.of()), timeoutMillis, result -> {
+        post(body(new NodeFrameEncoder()), timeoutMillis, result -> {
             if (!isAccepted(result)) {
                 detach(describe(result));
                 return;
@@ -230,13 +215,21 @@ public final class CallbackPoster implements NodeLink {
         });
     }
 
-    private void postMessages(NodeInbox source, List<Envelope> messages) {
-        post(encode(messages), timeoutMillis, result -> {
+    private void postMessages(NodeInbox source, MessageQueue.Batch batch) {
+        List<Envelope> messages =
+                batch.takeMessages().stream().map(QueuedMessage::envelope).toList();
+        NodeFrameEncoder frames = new NodeFrameEncoder();
+        messages.forEach(frames::add);
+        post(body(frames), timeoutMillis, result -> {
+            if (result.isSucceeded()) {
+                frames.clear();
+            }
             if (isInDoubt(result)) {
                 source.recordInDoubt(messages.size());
             } else if (!isAccepted(result)) {
                 source.recordRejected(messages);
             }
+            batch.release();
             continueAfter(result);
         });
     }
@@ -282,24 +275,14 @@ public final class CallbackPoster implements NodeLink {
         if (inbox != null) {
             attachment.detach(inbox, reason);
         }
-        forgetInbox();
+        inbox = null;
         if (!warned && !closed) {
             warned = warnings.warn("cannot post to the node at {}: {}; retrying", shownUrl, reason);
         }
         later(PROBE_INTERVAL_MILLIS, this::probe);
     }
 
-    private void forgetInbox() {
-        if (inbox != null && deferred != null) {
-            inbox.recordRejected(List.of(deferred));
-        }
-        inbox = null;
-        deferred = null;
-    }
-
-    private org.eclipse.jetty.client.Request.Content encode(List<Envelope> messages) {
-        frames.clear();
-        messages.forEach(frames::add);
+    private static org.eclipse.jetty.client.Request.Content body(NodeFrameEncoder frames) {
         List<ByteBuffer> body = new ArrayList<>();
         for (ByteBuffer next = frames.next(); next != null; next = frames.next()) {
             body.add(next);
@@ -379,18 +362,6 @@ public final class CallbackPoster implements NodeLink {
         @Override
         public void fail(Throwable cause) {
             // The request's completion fails the snapshot.
-        }
-    }
-
-    private record Batch(List<Envelope> messages) implements NodeInbox.Batch {
-        @Override
-        public int capacity() {
-            return BATCH_BYTES;
-        }
-
-        @Override
-        public void add(Envelope envelope) {
-            messages.add(envelope);
         }
     }
 }

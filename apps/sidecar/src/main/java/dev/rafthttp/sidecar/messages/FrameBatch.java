@@ -11,15 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class FrameBatch implements MessageBatch {
     public static final String CONTENT_TYPE = "application/octet-stream";
 
-    /** Fits into one array of the buffer, and therefore into one write. */
-    private static final int CAPACITY = 60 << 10;
-
     private final NodeFrameEncoder buffer = new NodeFrameEncoder();
-
-    @Override
-    public int capacity() {
-        return CAPACITY;
-    }
 
     @Override
     public void add(Envelope envelope) {

@@ -1,47 +1,47 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.Envelope;
-import dev.rafthttp.admin.json.MessageJson;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
+import dev.rafthttp.admin.json.MessageJsonEncoder;
+import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import org.jspecify.annotations.Nullable;
 
-/** Messages as JSON, one object per line. */
+/** Encodes messages as JSON, one object per line. */
 final class JsonBatch implements MessageBatch {
-    private static final int CAPACITY = 64 << 10;
-
-    private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
-    private boolean taken;
-
-    @Override
-    public int capacity() {
-        return CAPACITY;
-    }
+    private final MessageJsonEncoder lines = new MessageJsonEncoder();
 
     @Override
     public void add(Envelope envelope) {
-        lines.writeBytes((MessageJson.print(envelope) + "\n").getBytes(StandardCharsets.UTF_8));
+        lines.text("{").route(envelope).fields(envelope.message()).text("}\n");
     }
 
     @Override
     public @Nullable ByteBuffer next() {
-        if (taken || lines.size() == 0) {
-            return null;
+        return lines.next();
+    }
+
+    @Override
+    public void clear() {}
+
+    @Override
+    public Pieces encode(ReceivedSnapshot snapshot) {
+        Envelope envelope = snapshot.envelope();
+        Message message = envelope.message();
+        FileChannel data = snapshot.inlineData();
+        MessageJsonEncoder line = new MessageJsonEncoder().text("{").route(envelope);
+        if (data == null) {
+            line.fields(message);
+        } else {
+            line.fields(message.toBuilder().clearSnapshot().build())
+                    .text(",\"snapshot\":{")
+                    .fields(message.getSnapshot().toBuilder().clearData().build())
+                    .text(",\"data\":")
+                    .base64(Channels.newInputStream(data))
+                    .text("}");
         }
-        taken = true;
-        return ByteBuffer.wrap(lines.toByteArray());
-    }
-
-    @Override
-    public void clear() {
-        lines.reset();
-        taken = false;
-    }
-
-    @Override
-    public SnapshotEncoder encode(ReceivedSnapshot snapshot) throws IOException {
-        return SnapshotEncoder.json(snapshot);
+        snapshot.separateDataBytes().ifPresent(bytes -> line.text(",\"separateDataBytes\":\"" + bytes + "\""));
+        return line.text("}\n")::next;
     }
 }

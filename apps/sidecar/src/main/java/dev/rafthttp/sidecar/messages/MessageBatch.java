@@ -1,21 +1,18 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.Envelope;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that are written to a reader together, in the format that it asked for. Belongs to the owner of the reader's
- * token. The owner adds messages until the batch is full, then takes and writes pieces until there are none left, and
- * then clears it.
+ * Encodes messages in the format that a reader has requested. The caller adds messages, writes all pieces, and clears
+ * the batch. Not thread-safe.
  */
-interface MessageBatch extends NodeInbox.Batch {
-    /** The next piece to write; null if there is no more. */
-    @Nullable ByteBuffer next();
+interface MessageBatch extends Pieces {
+    void add(Envelope envelope);
 
-    /** Empties the batch. To be called only when no piece is being written. */
+    /** Empties the batch, after all pieces have been written. */
     void clear();
 
-    /** Starts encoding a snapshot in the same format. May block. */
-    SnapshotEncoder encode(ReceivedSnapshot snapshot) throws IOException;
+    /** Starts encoding a snapshot in the same format. This method and the result may block. */
+    Pieces encode(ReceivedSnapshot snapshot) throws IOException;
 }

@@ -4,6 +4,7 @@ import dev.rafthttp.Direction;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.MessageType;
 import java.io.IOException;
 import java.util.Optional;
@@ -23,7 +24,7 @@ public final class NodeAttachment {
     private static final Logger LOG = LoggerFactory.getLogger(NodeAttachment.class);
 
     private final RaftTransport transport;
-    private final long maxBytes;
+    private final MemoryBudget budget;
     private final NodeCounters counters = new NodeCounters();
     private volatile @Nullable NodeInbox current;
     private boolean closed;
@@ -43,11 +44,10 @@ public final class NodeAttachment {
     /**
      * Starts without a node, so the transport stops receiving.
      *
-     * @param maxBytes the capacity of each inbox
      */
-    public NodeAttachment(RaftTransport transport, long maxBytes) {
+    public NodeAttachment(RaftTransport transport, MemoryBudget budget) {
         this.transport = transport;
-        this.maxBytes = maxBytes;
+        this.budget = budget;
         transport.stopReceiving();
     }
 
@@ -59,7 +59,7 @@ public final class NodeAttachment {
      */
     synchronized NodeInbox attach(boolean inlinesData) {
         detach("replaced by a new reader");
-        NodeInbox inbox = new NodeInbox(NodeInbox.MAX_MESSAGES, maxBytes, inlinesData, counters, this::dropped);
+        NodeInbox inbox = new NodeInbox(NodeInbox.MAX_MESSAGES, budget, inlinesData, counters, this::dropped);
         if (closed) {
             inbox.close();
         } else {

@@ -1,20 +1,16 @@
 package dev.rafthttp.sidecar.messages;
 
+import dev.rafthttp.DropReason;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.Lane;
-import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftCallback;
-import dev.rafthttp.internal.codec.DecodedSize;
-import dev.rafthttp.internal.queue.FairQueue;
-import dev.rafthttp.sidecarclient.internal.NodeFrames;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashMap;
+import dev.rafthttp.internal.codec.FrameBuffer;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.queue.MessageQueue;
+import dev.rafthttp.internal.queue.QueuedMessage;
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.raftpb.MessageType;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,158 +18,92 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Received messages that wait for one node process, in a {@link FairQueue}. So a peer or group that sends more than the node
- * reads does not delay the others, and data does not delay heartbeats. While the node keeps up, messages bypass the
- * queue.
+ * Queues received messages for one node process. Thread-safe; one consumer at a time dequeues.
  *
- * <p>Messages of no group are never dropped. While they fill the inbox, one more message of each stream and post may
- * wait for capacity, and that stream or post is not read. Data leaves a quarter of the inbox to urgent messages.
+ * <p>What happens when the node is slow depends on the message:
  *
- * <p>Groups have the same bounds again, and never hold a stream. What does not fit is dropped from a congested group.
- *
- * <p>Snapshots wait in a separate queue, which needs no bound because each one keeps its post or upload open. They go to
- * the snapshot consumer if there is one, and otherwise to the main consumer.
- *
- * <p>Any thread may put; one consumer at a time takes. Guarded by its own lock, which is not held while the consumer is
- * called, or while a stage is completed.
+ * <ul>
+ *   <li>A group's message is dropped if it does not fit, because its stream is shared and must not pause.
+ *   <li>A proposal applies backpressure, but is dropped if memory is short, because its stream is not paused either.
+ *   <li>Any other message pauses its stream or post, and is never dropped.
+ *   <li>A snapshot waits in a separate queue, which needs no bound because each keeps its request open. It goes to the
+ *       snapshot consumer if there is one, and otherwise to the main consumer.
+ * </ul>
  */
 public final class NodeInbox {
-    /** As many as in a lane of the transport. Raft never has that many messages under way to one member. */
+    /** The same limit per peer, group and class as in the transport's queues. */
     static final int MAX_MESSAGES = 4096;
 
-    private final int maxMessages;
-    private final long maxBytes;
-
+    private final RateLimitedLogger dropLog = new RateLimitedLogger(NodeInbox.class);
     private final boolean inlinesData;
     private final NodeCounters counters;
-    private final Consumer<Envelope> dropped;
+    private final Consumer<Envelope> onLoss;
+    private final MessageQueue messages;
 
-    /** Also has the messages that are backpressured, so that they have their turn. */
-    private final FairQueue queue;
-
-    /** Has the sources that have messages in the queue. */
-    private final Map<Source, Share> shares = new HashMap<>();
-
-    // Of no group, and admitted.
-    private int messages;
-    private long bytes;
-
-    private int backpressured;
-    private int messagesInGroups;
-    private boolean closed;
-    /** Modified under the lock. Concurrent, so that the message path can check it without the lock. */
+    // Written under the lock, which is not held while a consumer is called or a stage is completed.
     private final Queue<ReceivedSnapshot> snapshots = new ConcurrentLinkedQueue<>();
-
+    private volatile boolean closed;
     private volatile Listener consumer = Listener.NONE;
     private volatile Listener snapshotConsumer = Listener.NONE;
 
-    /** The messages of no group that stay in order among themselves. */
-    private record Source(MemberId peer, boolean isData) {
-        static Source of(Envelope envelope) {
-            return new Source(envelope.peer(), Lane.inGroup(envelope.message().getType()) == Lane.MSGAPP);
-        }
-
-        /** The part of a bound that this source may fill. */
-        long partOf(long bound) {
-            return isData ? bound - bound / 4 : bound;
-        }
-    }
-
-    /** What a source has in the queue: first the messages that are admitted, then those that are backpressured. */
-    private static final class Share {
-        private final Queue<Backpressured> backpressured = new ArrayDeque<>(0);
-        private int messages;
-        private long bytes;
-    }
-
-    /** @param admitted the stage for which the message's stream or post waits */
-    private record Backpressured(int weight, CompletableFuture<Void> admitted) {}
-
-    /** Takes the messages. */
+    /** A consumer. Its methods are called on any thread, and must not block. */
     interface Listener {
         Listener NONE = () -> {};
 
-        /** Called when the inbox has been closed, or when this consumer has been replaced. Must not block. */
-        default void close() {}
-
-        /** A message waits. Called on the thread that brought it. Must not block. */
+        /** Called when there is something to dequeue. */
         void signal();
 
-        /**
-         * Takes a message that has no other before it, if it can be written without waiting. Called on the thread that
-         * brought it. Must not block.
-         */
-        default boolean takeDirectly(Envelope envelope) {
-            return false;
-        }
-    }
-
-    /** The messages that are taken together. */
-    interface Batch {
-        /** How many bytes of messages to take. The last message may exceed it. */
-        int capacity();
-
-        void add(Envelope envelope);
+        /** Called when the inbox is closed, or this consumer is replaced. */
+        default void end() {}
     }
 
     /**
      * @param inlinesData whether the node wants separate snapshot data inside its MsgSnap
-     * @param dropped receives the messages that are lost although the node stays attached. Called without the lock
+     * @param onLoss reports a message that is lost while the node stays attached to its sender
      */
-    NodeInbox(int maxMessages, long maxBytes, boolean inlinesData, NodeCounters counters, Consumer<Envelope> dropped) {
+    NodeInbox(
+            int maxMessages,
+            MemoryBudget budget,
+            boolean inlinesData,
+            NodeCounters counters,
+            Consumer<Envelope> onLoss) {
         this.inlinesData = inlinesData;
         this.counters = counters;
-        this.queue = new FairQueue(maxMessages, maxBytes, System::nanoTime);
-        this.dropped = dropped;
-        this.maxMessages = maxMessages;
-        this.maxBytes = maxBytes;
+        this.onLoss = onLoss;
+        this.messages = new MessageQueue(budget, maxMessages, System::nanoTime, this::dropped);
+    }
+
+    private void dropped(Envelope envelope, DropReason reason) {
+        if (reason == DropReason.CLOSED) {
+            counters.discarded.increment();
+        } else if (envelope.group() != Envelope.NO_GROUP) {
+            onLoss.accept(envelope);
+        } else {
+            counters.discarded.increment();
+            dropLog.warn("dropped a proposal from peer {}: the node is slow and memory is short", envelope.peer());
+        }
     }
 
     /**
-     * Adds a message, after the earlier ones of its peer, group and class. A message that is larger than the bound is
-     * accepted when nothing else waits. Does not block.
+     * Queues a message. Does not block.
      *
-     * @param envelope has the peer whose stream or post brought the message
-     * @return {@link RaftCallback#ACCEPTED} unless the message is backpressured. Otherwise a stage that is completed when
-     *     there is capacity or the message is taken, on the thread that takes messages. It fails if the inbox is closed
+     * @return a stage that completes when its stream or post may continue, and fails if the inbox is closed first
      */
     CompletionStage<Void> put(Envelope envelope) {
-        if (isOpenAndEmpty() && consumer.takeDirectly(envelope)) {
-            counters.taken.increment();
-            return RaftCallback.ACCEPTED;
+        if (closed) {
+            return counters.discard();
         }
-        List<Envelope> lost = new ArrayList<>();
-        CompletionStage<Void> admitted = RaftCallback.ACCEPTED;
-        synchronized (this) {
-            if (closed) {
-                return counters.discard();
-            }
-            if (envelope.group() == Envelope.NO_GROUP) {
-                admitted = addWithBackpressure(envelope);
-            } else if (queue.offer(envelope, lost)) {
-                messagesInGroups += 1 - lost.size();
-            } else {
-                lost.add(envelope);
-            }
+        QueuedMessage message = new QueuedMessage(envelope);
+        CompletionStage<Void> backpressure = RaftCallback.ACCEPTED;
+        if (envelope.group() != Envelope.NO_GROUP) {
+            messages.offer(message);
+        } else if (envelope.message().getType() == MessageType.MsgProp) {
+            backpressure = messages.put(message);
+        } else {
+            backpressure = messages.putLossless(message);
         }
-        lost.forEach(dropped);
         consumer.signal();
-        return admitted;
-    }
-
-    private CompletionStage<Void> addWithBackpressure(Envelope envelope) {
-        int weight = DecodedSize.weight(envelope.message());
-        Source source = Source.of(envelope);
-        Share share = shares.computeIfAbsent(source, any -> new Share());
-        queue.add(envelope);
-        if (share.backpressured.isEmpty() && hasCapacity(source, weight)) {
-            count(share, 1, weight);
-            return RaftCallback.ACCEPTED;
-        }
-        CompletableFuture<Void> admitted = new CompletableFuture<>();
-        share.backpressured.add(new Backpressured(weight, admitted));
-        backpressured++;
-        return admitted;
+        return backpressure;
     }
 
     /** Queues a snapshot, or fails it if the inbox is closed. */
@@ -200,17 +130,6 @@ public final class NodeInbox {
         return inlinesData;
     }
 
-    private void count(Share share, int more, long weight) {
-        share.messages += more;
-        share.bytes += weight;
-        messages += more;
-        bytes += weight;
-    }
-
-    private boolean hasCapacity(Source source, int weight) {
-        return messages == 0 || (messages < source.partOf(maxMessages) && bytes + weight <= source.partOf(maxBytes));
-    }
-
     /** Sets the main consumer. Call once. */
     void setConsumer(Listener listener) {
         consumer = listener;
@@ -224,7 +143,7 @@ public final class NodeInbox {
             previous = snapshotConsumer;
             snapshotConsumer = listener;
         }
-        previous.close();
+        previous.end();
         start(listener);
     }
 
@@ -239,16 +158,16 @@ public final class NodeInbox {
     }
 
     private void start(Listener listener) {
-        if (isClosed()) {
-            listener.close();
+        if (closed) {
+            listener.end();
         } else {
             listener.signal();
         }
     }
 
-    /** Returns whether a consumer has anything to take. */
-    synchronized boolean hasWorkFor(Listener listener) {
-        return (listener.equals(consumer) && !isEmpty()) || hasSnapshotFor(listener);
+    /** Returns whether a consumer has anything to dequeue. */
+    boolean hasWorkFor(Listener listener) {
+        return (listener.equals(consumer) && !messages.isEmpty()) || hasSnapshotFor(listener);
     }
 
     boolean hasSnapshotFor(Listener listener) {
@@ -265,110 +184,31 @@ public final class NodeInbox {
     }
 
     /**
-     * Moves messages into a batch, each in its turn, until none are left or the batch is full. Returns how many. If the
-     * batch throws, these messages are in doubt.
-     */
-    int take(Batch batch) {
-        List<Envelope> some = new ArrayList<>();
-        List<CompletableFuture<Void>> admitted = new ArrayList<>();
-        try {
-            synchronized (this) {
-                int peers = shares.size();
-                poll(batch.capacity(), some, admitted);
-                admitWithinShares(peers, admitted);
-            }
-            some.forEach(batch::add);
-        } catch (RuntimeException | Error e) {
-            recordInDoubt(some.size());
-            throw e;
-        } finally {
-            // In any case, because the peers of these messages are backpressured.
-            admitted.forEach(stage -> stage.complete(null));
-        }
-        return some.size();
-    }
-
-    private void poll(long capacity, List<Envelope> some, List<CompletableFuture<Void>> admitted) {
-        for (long budget = capacity; budget > 0 && !isEmpty(); ) {
-            Envelope envelope = Objects.requireNonNull(queue.poll());
-            int weight = DecodedSize.weight(envelope.message());
-            if (envelope.group() != Envelope.NO_GROUP) {
-                messagesInGroups--;
-            } else {
-                onDequeue(Source.of(envelope), weight, admitted);
-            }
-            counters.taken.increment();
-            budget -= weight + NodeFrames.overhead(envelope.group());
-            some.add(envelope);
-        }
-    }
-
-    /** Updates the counters for a dequeued message of no group. */
-    private void onDequeue(Source source, int weight, List<CompletableFuture<Void>> admitted) {
-        Share share = Objects.requireNonNull(shares.get(source));
-        if (share.messages == 0) {
-            // Other peers have filled the inbox. The message needs no capacity, because it leaves at once.
-            admit(share, admitted);
-        }
-        count(share, -1, -weight);
-        if (share.messages == 0 && share.backpressured.isEmpty()) {
-            shares.remove(source);
-        }
-    }
-
-    /**
-     * Admits messages that are backpressured. A peer that already has its share of the inbox stays backpressured, so
-     * that capacity is left for the others.
+     * Dequeues about as many messages as fit in one write, or a single larger one. The consumer releases the batch when
+     * it has been written or has failed.
      *
-     * @param peers how many sources share the inbox
+     * @return null if the inbox is empty
      */
-    private void admitWithinShares(long peers, List<CompletableFuture<Void>> admitted) {
-        if (backpressured == 0) {
-            return;
+    MessageQueue.@Nullable Batch poll() {
+        MessageQueue.Batch batch = messages.poll(FrameBuffer.BATCH_BYTES, true, null);
+        if (batch != null) {
+            counters.taken.add(batch.count());
         }
-        shares.forEach((source, share) -> {
-            while (!share.backpressured.isEmpty()
-                    && hasCapacity(source, share.backpressured.element().weight)
-                    && share.messages * peers < source.partOf(maxMessages)
-                    && share.bytes * peers < source.partOf(maxBytes)) {
-                admit(share, admitted);
-            }
-        });
+        return batch;
     }
 
-    private void admit(Share share, List<CompletableFuture<Void>> admitted) {
-        Backpressured first = share.backpressured.remove();
-        backpressured--;
-        count(share, 1, first.weight);
-        admitted.add(first.admitted);
-    }
-
-    private synchronized boolean isOpenAndEmpty() {
-        return !closed && isEmpty();
-    }
-
-    synchronized boolean isClosed() {
+    boolean isClosed() {
         return closed;
     }
 
-    /** Returns whether no message is queued, apart from snapshots. */
-    synchronized boolean isEmpty() {
-        return messages + messagesInGroups + backpressured == 0;
+    /** Returns the number of queued messages that have been acknowledged, plus the snapshots. */
+    int size() {
+        return Math.max(0, messages.messages() - backpressured()) + snapshots.size();
     }
 
-    /** Returns the number of queued messages, including snapshots. */
-    synchronized int size() {
-        return messages + messagesInGroups + snapshots.size();
-    }
-
-    /** Returns the size of the queued messages in bytes. */
-    synchronized long bytes() {
-        return bytes + queue.bytes();
-    }
-
-    /** Returns the number of messages that wait for queue space. */
-    synchronized int backpressured() {
-        return backpressured;
+    /** Returns the number of queued messages whose stream or post is paused. */
+    int backpressured() {
+        return messages.pausedSources();
     }
 
     /** Counts messages that were being written when the node's connection was lost. */
@@ -379,7 +219,7 @@ public final class NodeInbox {
     /** Counts messages that the node has certainly not accepted, and reports them to their senders. */
     void recordRejected(List<Envelope> envelopes) {
         counters.rejected.add(envelopes.size());
-        envelopes.forEach(dropped);
+        envelopes.forEach(onLoss);
     }
 
     /** Counts a snapshot that the node has certainly not accepted. */
@@ -387,26 +227,19 @@ public final class NodeInbox {
         counters.rejected.increment();
     }
 
-    /** Discards all messages, fails the stages of those that wait, and closes the consumers. */
+    /** Discards everything that is queued, fails the stages of paused sources, and closes the consumers. */
     void close() {
-        List<CompletableFuture<Void>> waiting = new ArrayList<>();
         List<ReceivedSnapshot> undelivered;
         synchronized (this) {
             closed = true;
-            counters.discarded.add(queue.drain().size() + (long) snapshots.size());
-            shares.values().forEach(share -> share.backpressured.forEach(each -> waiting.add(each.admitted)));
-            shares.clear();
             undelivered = List.copyOf(snapshots);
             snapshots.clear();
-            messages = 0;
-            messagesInGroups = 0;
-            backpressured = 0;
-            bytes = 0;
         }
         RejectedExecutionException cause = NodeCounters.detached();
-        waiting.forEach(stage -> stage.completeExceptionally(cause));
+        messages.close(cause);
+        counters.discarded.add(undelivered.size());
         undelivered.forEach(snapshot -> snapshot.fail(cause));
-        consumer.close();
-        snapshotConsumer.close();
+        consumer.end();
+        snapshotConsumer.end();
     }
 }

@@ -3,6 +3,7 @@ package dev.rafthttp.sidecar.messages;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class ObjectSplitter {
     /** What a value becomes beside its text: an element of Gson's tree, its place in a map or list, and an entry. */
     private static final int VALUE_BYTES = 128;
+
+    /** The text exists this many times while Gson and protobuf parse it. */
+    private static final int TEXT_COPIES = 6;
 
     /** Enough for the top-level scalar fields of any message. */
     private static final int OUTLINE_CHARS = 4 << 10;
@@ -168,11 +172,11 @@ final class ObjectSplitter {
             throw tooLarge("exceeds the limit of " + maxBytes + " bytes");
         }
         long parsed = bytes + Math.max(bytes, values * VALUE_BYTES);
-        if (parsed > Math.max(2L * maxBytes, PostMemory.FREE_BYTES)) {
+        if (parsed > Math.max(2L * maxBytes, Quota.FREE_BYTES)) {
             throw tooLarge("has at least " + values + " values, which exceeds the memory limit of " + 2L * maxBytes
                     + " bytes");
         }
-        charge.use(parsed);
+        charge.use(Math.max(parsed, TEXT_COPIES * bytes));
     }
 
     private FrameTooLargeException tooLarge(String problem) {

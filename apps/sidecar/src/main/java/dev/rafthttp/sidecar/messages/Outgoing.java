@@ -13,6 +13,8 @@ import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.admin.raft.RaftObserver;
 import dev.rafthttp.admin.tap.Tap;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -34,7 +36,8 @@ public final class Outgoing {
     private final @Nullable FaultInjector faults;
     private final MemberId member;
     private final UnsentMessages unsent;
-    private final PostMemory posted;
+    private final Quota posts = new Quota(MemoryBudget.ofProcess(), "posts from the node", Long.MAX_VALUE);
+    private final int maxMessageBytes;
     private final SuspensionDetector suspension;
     private final AtomicInteger openPosts = new AtomicInteger();
     private volatile boolean closing;
@@ -44,7 +47,7 @@ public final class Outgoing {
      *
      * @param instruments the tap is shown the messages that are sent. The Raft observer is also shown those that are
      *     dropped, because a campaign that reaches nobody tells the most
-     * @param receiveBytes bytes of memory for everything that is received. Posts of the node may take half of it
+     * @param maxMessageBytes the transport's message size limit
      */
     public Outgoing(
             MemberId member,
@@ -53,7 +56,7 @@ public final class Outgoing {
             UnsentMessages unsent,
             SuspensionDetector suspension,
             Instruments instruments,
-            long receiveBytes) {
+            int maxMessageBytes) {
         this.peers = peers;
         this.transport = transport;
         this.tap = instruments.tap();
@@ -62,19 +65,19 @@ public final class Outgoing {
         this.member = member;
         this.unsent = unsent;
         this.suspension = suspension;
-        this.posted = new PostMemory(receiveBytes / 2);
+        this.maxMessageBytes = maxMessageBytes;
     }
 
     /**
      * A decoder for frames that the node posts. The memory of all decoders together is bounded. The caller closes it.
      */
     public NodeFrameDecoder newDecoder() {
-        return new NodeFrameDecoder(posted.open());
+        return new NodeFrameDecoder(maxMessageBytes, newCharge());
     }
 
     /** An account in the same budget, for JSON. The caller closes it. */
     NodeFrameDecoder.Memory newCharge() {
-        return posted.open();
+        return new PostMemory(posts);
     }
 
     /** The node's own ID. */

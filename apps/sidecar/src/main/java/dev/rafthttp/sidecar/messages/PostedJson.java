@@ -1,15 +1,16 @@
 package dev.rafthttp.sidecar.messages;
 
 import dev.rafthttp.DropReason;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.RequestBody;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
+import dev.rafthttp.sidecarclient.internal.NodeFrameDecoder;
 import dev.rafthttp.sidecarclient.internal.NodeFrames;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,18 +24,20 @@ import org.eclipse.jetty.http.HttpStatus;
  */
 final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
     /** The largest message in JSON. Larger messages must be sent as frames. */
-    static final int MAX_BYTES = Math.min(16 << 20, HeapLimits.OF_JVM.postBytes());
+    static final int MAX_BYTES = Math.min(16 << 20, MemoryBudget.ofProcess().maxMessageBytes() / 2);
 
     private static final Pattern ROUTING_FIELD =
             Pattern.compile("\"(type|from|to|group|member)\"\\s{0,8}:\\s{0,8}\"?(\\w{1,24})");
 
     private final PostedMessages posted;
+    private final NodeFrameDecoder.Memory memory;
     private final ObjectSplitter objects;
     private boolean isAny;
 
     PostedJson(PostedMessages posted) {
         this.posted = posted;
-        this.objects = new ObjectSplitter(MAX_BYTES, posted.newCharge(), this);
+        this.memory = posted.newCharge();
+        this.objects = new ObjectSplitter(MAX_BYTES, memory, this);
     }
 
     @Override
@@ -68,6 +71,8 @@ final class PostedJson implements RequestBody.Sink, ObjectSplitter.Handler {
                     DropReason.MALFORMED, route(outline), "the object at offset " + start + " is " + e.getMessage());
             return;
         }
+        // The send queue charges the message from here on.
+        memory.use(0);
         Message message = routed.message();
         if (message.getType() == MessageType.MsgSnap && message.getSerializedSize() > NodeFrames.LARGE_BYTES) {
             LargeSnapshot large = posted.newLargeSnapshot(message.getSerializedSize());

@@ -81,7 +81,7 @@ public final class Readers implements NodeLink {
             } else {
                 attachment.detach(inbox, "its connection was closed");
             }
-            reader.close();
+            reader.end();
         };
         NodeReader reader = new NodeReader(
                 inbox,
@@ -113,7 +113,7 @@ public final class Readers implements NodeLink {
 
     @Override
     public boolean isIdle() {
-        return open.stream().allMatch(NodeReader::isIdle);
+        return open.stream().allMatch(NodeReader::isDrained);
     }
 
     /** Does nothing: readers end with their attachment. */

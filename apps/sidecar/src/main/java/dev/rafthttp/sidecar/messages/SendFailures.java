@@ -63,8 +63,8 @@ public final class SendFailures implements TransportListener {
     }
 
     /** Adds the failures that keep recurring. */
-    public void addTo(Diagnosis diagnosis, long queueBytes) {
-        peers.values().forEach(history -> history.addTo(diagnosis, queueBytes));
+    public void addTo(Diagnosis diagnosis) {
+        peers.values().forEach(history -> history.addTo(diagnosis));
     }
 
     private final class History implements PeerListener {
@@ -90,7 +90,7 @@ public final class SendFailures implements TransportListener {
 
         @Override
         public void dropped(Direction direction, Lane lane, long group, MessageType type, DropReason reason) {
-            if (reason == DropReason.QUEUE_FULL && type == MessageType.MsgApp) {
+            if ((reason == DropReason.QUEUE_FULL || reason == DropReason.MEMORY_LIMIT) && type == MessageType.MsgApp) {
                 overflowed();
             }
         }
@@ -127,7 +127,7 @@ public final class SendFailures implements TransportListener {
             return Optional.ofNullable(snapshots.get(group)).map(Streak::cause);
         }
 
-        synchronized void addTo(Diagnosis diagnosis, long queueBytes) {
+        synchronized void addTo(Diagnosis diagnosis) {
             removeExpired();
             snapshots.entrySet().stream()
                     .filter(each -> each.getValue().count >= MIN_SNAPSHOT_FAILURES)
@@ -135,7 +135,7 @@ public final class SendFailures implements TransportListener {
                     .ifPresent(worst -> diagnosis.snapshotFailing(
                             peer, worst.getKey(), worst.getValue().count, worst.getValue().cause));
             if (overflows != null && overflows.count >= MIN_OVERFLOWS && !isExpired(overflows)) {
-                diagnosis.queueOverflowing(peer, queueBytes);
+                diagnosis.queueOverflowing(peer);
             }
         }
     }

@@ -117,7 +117,7 @@ final class SpooledMessage implements AutoCloseable {
         out.writeBytes(Message.SNAPSHOT_FIELD_NUMBER, outline.snapshot.toByteString());
         out.flush();
         ByteString encoded = outline.message.toByteString();
-        Messages.heapBytesToParse(encoded, 2L * maxBytes);
+        Messages.heapBytesToParse(encoded, maxBytes);
         return Messages.parse(encoded);
     }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.RaftTransportException;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -11,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ObjectSplitterTest implements ObjectSplitter.Handler {
-    private final PostMemory budget = new PostMemory(1 << 20);
+    private final Quota budget = new Quota(MemoryBudget.unlimited(), "posts", 3 << 20);
     private static final int MAX_BYTES = 40;
 
     private final List<String> objects = new ArrayList<>();
@@ -30,7 +32,7 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
 
     private ObjectSplitter splitter() {
         objects.clear();
-        return new ObjectSplitter(MAX_BYTES, budget.open(), this);
+        return new ObjectSplitter(MAX_BYTES, new PostMemory(budget), this);
     }
 
     private static ByteBuffer bytes(String text) {
@@ -113,6 +115,6 @@ class ObjectSplitterTest implements ObjectSplitter.Handler {
     }
 
     private ObjectSplitter large() {
-        return new ObjectSplitter(1 << 20, budget.open(), this);
+        return new ObjectSplitter(1 << 20, new PostMemory(budget), this);
     }
 }

@@ -141,6 +141,7 @@ class ReadersTest {
         Envelope envelope = new Envelope(new MemberId(1), 0, message(1));
         read(new ByteArrayEndPoint());
         writes.clear();
+        handoffs.set(0);
 
         onEventLoop(() -> IntStream.range(0, 100).forEach(i -> attachment.put(envelope)));
 

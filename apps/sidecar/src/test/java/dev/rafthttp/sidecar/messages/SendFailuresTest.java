@@ -32,7 +32,7 @@ class SendFailuresTest {
 
     private List<Problem> problems() {
         Diagnosis diagnosis = new Diagnosis(MemberId::toString);
-        failures.addTo(diagnosis, 16 << 20);
+        failures.addTo(diagnosis);
         return diagnosis.problems(new RaftObserver(Optional.empty()).status(), List.of());
     }
 
@@ -50,7 +50,7 @@ class SendFailuresTest {
 
         overflowAfter(1);
         overflowAfter(1);
-        assertThat(problems()).singleElement().asString().contains("queue_overflowing", "16.0 MiB", "MaxInflightBytes");
+        assertThat(problems()).singleElement().asString().contains("queue_overflowing", "MaxInflightBytes");
 
         overflowAfter(120);
         assertThat(problems()).isEmpty();

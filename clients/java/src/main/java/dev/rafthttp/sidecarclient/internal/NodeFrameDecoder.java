@@ -6,7 +6,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.rafthttp.Envelope;
-import dev.rafthttp.HeapLimits;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.error.CorruptFrameException;
@@ -140,11 +139,6 @@ public final class NodeFrameDecoder implements AutoCloseable {
     private byte[] body = NONE;
     private Diversion diversion = DISCARD;
 
-    /** Creates a decoder for messages of up to {@link HeapLimits#messageBytes}. */
-    public NodeFrameDecoder(Memory memory) {
-        this(HeapLimits.OF_JVM.messageBytes(), memory);
-    }
-
     /**
      * Creates a decoder for messages of up to {@code maxBytes}. A decoded message may use up to twice that much heap.
      */
@@ -250,6 +244,8 @@ public final class NodeFrameDecoder implements AutoCloseable {
         }
         int frameBytes = (int) Math.min(Integer.MAX_VALUE, offset - frameStart);
         body = NONE;
+        // The sink may charge the message itself.
+        memory.use(0);
         boolean more = marker == NodeFrames.ENVELOPE
                 ? sink.envelope(
                         new Envelope(new MemberId(NodeFrames.addressee(group, member, message)), group, message),
@@ -276,7 +272,7 @@ public final class NodeFrameDecoder implements AutoCloseable {
     private Message parse() {
         ByteString encoded = UnsafeByteOperations.unsafeWrap(body);
         if (length > SMALL_BYTES) {
-            memory.use(Messages.heapBytesToParse(encoded, 2L * maxBytes));
+            memory.use(Messages.heapBytesToParse(encoded, maxBytes));
         }
         Message message;
         try {

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.Envelope;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
@@ -23,7 +24,8 @@ class NodeFramesTest implements NodeFrameDecoder.Sink {
 
     private final List<Envelope> decoded = new ArrayList<>();
     private final List<Long> uses = new ArrayList<>();
-    private final NodeFrameDecoder decoder = new NodeFrameDecoder(uses::add);
+    private final NodeFrameDecoder decoder =
+            new NodeFrameDecoder(MemoryBudget.ofProcess().maxMessageBytes(), uses::add);
 
     @Override
     public boolean message(Message message, int frameBytes) {

@@ -3,7 +3,6 @@ package dev.rafthttp.bench.link;
 import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.raftpb.Message;
@@ -84,7 +83,7 @@ final class SidecarLink implements Link {
     @Override
     public synchronized void send(Message message) {
         encoder.encode(message, batch);
-        if (batch.isFull() || message.getType() != MessageType.MsgApp) {
+        if (batch.size() >= FrameBuffer.BATCH_BYTES || message.getType() != MessageType.MsgApp) {
             flush();
         }
     }
@@ -108,7 +107,7 @@ final class SidecarLink implements Link {
     }
 
     private void read(Consumer<Message> received) {
-        FrameDecoder decoder = new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited());
+        FrameDecoder decoder = new MessageDecoder(FrameLimits.DEFAULT);
         Delivery sink = new Delivery(received);
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         try {

@@ -4,7 +4,6 @@ import dev.rafthttp.internal.codec.FrameBuffer;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameEncoder;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MessageDecoder;
 import dev.rafthttp.internal.codec.MessageEncoder;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
@@ -39,13 +38,9 @@ final class TcpLink implements Link {
             msgApps = new Lane(
                     listener,
                     new MsgAppV2Encoder(from, to, FrameLimits.DEFAULT),
-                    new MsgAppV2Decoder(to, from, FrameLimits.DEFAULT, MemoryBudget.unlimited()),
+                    new MsgAppV2Decoder(to, from, FrameLimits.DEFAULT),
                     received);
-            others = new Lane(
-                    listener,
-                    new MessageEncoder(),
-                    new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited()),
-                    received);
+            others = new Lane(listener, new MessageEncoder(), new MessageDecoder(FrameLimits.DEFAULT), received);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot create a loopback socket pair", e);
         }
@@ -96,7 +91,7 @@ final class TcpLink implements Link {
 
         void send(Message message) {
             encoder.encode(message, batch);
-            if (batch.isFull()) {
+            if (batch.size() >= FrameBuffer.BATCH_BYTES) {
                 flush();
             }
         }

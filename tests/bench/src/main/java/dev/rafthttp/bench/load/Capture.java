@@ -4,7 +4,6 @@ import com.github.luben.zstd.ZstdInputStream;
 import dev.rafthttp.bench.link.Link;
 import dev.rafthttp.internal.codec.FrameDecoder;
 import dev.rafthttp.internal.codec.FrameLimits;
-import dev.rafthttp.internal.codec.MemoryBudget;
 import dev.rafthttp.internal.codec.MsgAppV2Decoder;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.KubernetesCorpus;
@@ -37,7 +36,7 @@ public final class Capture {
         try (InputStream in = file == null
                         ? new ZstdInputStream(KubernetesCorpus.openCompressed())
                         : Files.newInputStream(file);
-                FrameDecoder decoder = new MsgAppV2Decoder(0, 0, FrameLimits.DEFAULT, MemoryBudget.unlimited())) {
+                FrameDecoder decoder = new MsgAppV2Decoder(0, 0, FrameLimits.DEFAULT)) {
             decoder.decode(ByteBuffer.wrap(in.readAllBytes()), new Readdressing());
         }
         if (messages.isEmpty()) {

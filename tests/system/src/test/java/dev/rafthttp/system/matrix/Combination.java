@@ -98,9 +98,7 @@ record Combination(List<Enum<?>> values) {
             new Dimension(
                     Ends.class,
                     "maxMessageBytes",
-                    "maxPostBytes",
-                    "maxQueueBytes",
-                    "receiveBudget",
+                    "maxMemoryBytes",
                     "unreachableTimeout",
                     "streamTimeout",
                     "snapshotTimeout"),

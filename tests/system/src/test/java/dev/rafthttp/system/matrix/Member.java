@@ -26,7 +26,6 @@ import dev.rafthttp.testkit.FreeUrls;
 import dev.rafthttp.testkit.TunnelProxy;
 import dev.rafthttp.tls.PeerTls;
 import dev.rafthttp.transport.JettyRaftTransport;
-import dev.rafthttp.transport.ReceiveBudget;
 import dev.rafthttp.zstd.ZstdCompression;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -193,11 +192,7 @@ final class Member implements RaftCallback, AutoCloseable {
             builder.compression(new ZstdCompression());
         }
         if (isUnequal) {
-            builder.maxMessageBytes(LOW_LIMIT)
-                    .maxPostBytes(LOW_LIMIT)
-                    .maxQueueBytes(4 * LOW_LIMIT)
-                    .receiveBudget(new ReceiveBudget(16 << 20))
-                    .snapshotTimeout(Duration.ofMinutes(1));
+            builder.maxMessageBytes(LOW_LIMIT).maxMemoryBytes(32 << 20).snapshotTimeout(Duration.ofMinutes(1));
         }
         if (row.has(Tuning.TUNED)) {
             builder.snapshotRate(8 << 20)

@@ -251,8 +251,7 @@ class SecuritySettingsIT {
                 .hasMessageContaining("requires client certificate authentication");
         assertThatThrownBy(() -> builder.dialTls(own))
                 .hasMessageContaining("cannot require client certificates with dialTls");
-        assertThatThrownBy(() -> member().maxPostBytes(2 * MAX_MESSAGE_BYTES).build(raft))
-                .hasMessageContaining("above the message limit");
+
         builder.accessLimits(AccessLimits.DEFAULT.withConnections(16));
         assertThatThrownBy(() -> builder.build(raft)).hasMessageContaining("without a listen address");
         try (JettyRaftTransport limited = builder.listen("127.0.0.1", 0).build(raft)) {

@@ -7,7 +7,6 @@ import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import dev.rafthttp.internal.error.FrameTooLargeException;
@@ -18,18 +17,25 @@ import dev.rafthttp.raftpb.Snapshot;
 import dev.rafthttp.raftpb.SnapshotMetadata;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates, before a message is decoded, how much of the heap it will take. A limit of encoded bytes alone does not
- * protect the heap: an entry of two bytes becomes an object of sixty bytes, and an unknown field of two bytes becomes
- * six objects. The estimate is an upper one, for a JVM with compressed references.
+ * Defines the size of a message, to which senders and receivers apply their limits.
  *
- * <p>If the bytes are not valid protobuf, the estimate covers the part before the error. Protobuf decodes no more than
- * that.
+ * <p>The size is the encoded length, unless the decoded message occupies more than twice that on the heap; then it is
+ * half of the heap. The encoded length alone would not protect the heap: a two-byte entry becomes an object of sixty
+ * bytes, and a two-byte unknown field becomes six objects.
+ *
+ * <p>A sender measures the decoded message, and a receiver scans the encoded one before it parses it. Both count the
+ * same objects, so a receiver accepts every message whose size is within its limit. The estimates are upper bounds for
+ * a JVM with compressed references.
  */
-public final class DecodedSize {
+public final class MessageSize {
+    /** The heap that does not count toward the size, so that hundreds of tiny entries add nothing to it. */
+    public static final int HEAP_ALLOWANCE = 64 << 10;
+
     /** An Entry, and its place in a list that has grown by half each time. */
     static final int ENTRY_BYTES = 72;
 
@@ -44,12 +50,6 @@ public final class DecodedSize {
 
     /** An unknown field whose number occurred before: a place in that field's list. */
     private static final int UNKNOWN_AGAIN_BYTES = 24;
-
-    /**
-     * The objects of this many entries add little to the memory of any message, and the number of messages is limited
-     * too.
-     */
-    private static final int FEW_ENTRIES = 16;
 
     /** Any other message, with its place in a list. */
     private static final int MESSAGE_BYTES = 200;
@@ -66,24 +66,24 @@ public final class DecodedSize {
     private final long limit;
     private long bytes;
 
-    private DecodedSize(CodedInputStream in, long limit, long bytes) {
+    private MessageSize(CodedInputStream in, long limit, long bytes) {
         this.in = in;
         this.limit = limit;
         this.bytes = bytes;
     }
 
     /**
-     * Estimates a message.
+     * Estimates the heap that a message will occupy once it is parsed with aliasing. If the bytes are invalid, the
+     * estimate covers the part that protobuf parses before it fails.
      *
-     * @param descriptor its type, one of {@code raftpb}'s
-     * @param encoded its bytes. The decoded data will refer to them, not copy them
-     * @param before bytes that other parts of the same frame take; 0 if there are none
-     * @param limit bytes that the whole frame may take
-     * @return bytes that the whole frame will take, including {@code encoded}
-     * @throws FrameTooLargeException as soon as the estimate is above the limit
+     * @param descriptor one of the types in {@code raftpb.Message}
+     * @param before the heap for earlier parts of the same frame
+     * @param limit the heap limit for the whole frame
+     * @return the heap for the whole frame, including {@code encoded}
+     * @throws FrameTooLargeException as soon as the estimate exceeds the limit
      */
-    public static long of(Descriptor descriptor, ByteString encoded, long before, long limit) {
-        DecodedSize size = new DecodedSize(encoded.newCodedInput(), limit, before + encoded.size());
+    public static long heapBytesToParse(Descriptor descriptor, ByteString encoded, long before, long limit) {
+        MessageSize size = new MessageSize(encoded.newCodedInput(), limit, before + encoded.size());
         Type type = TYPES.get(descriptor);
         if (type == null) {
             throw new IllegalArgumentException(descriptor.getFullName() + " is no message of raftpb");
@@ -98,50 +98,78 @@ public final class DecodedSize {
         return size.bytes;
     }
 
-    /**
-     * The bytes that a decoded message counts as where a queue is limited in bytes. This is the serialized size, or
-     * half of the memory that the message takes, whichever is more. A message whose entries are few, or not tiny,
-     * therefore counts as its serialized size.
-     */
-    public static int weight(Message message) {
-        int serialized = message.getSerializedSize();
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(serialized, (serialized + objects(message)) / 2));
+    /** Returns the size of a message in bytes. */
+    public static int of(Message message) {
+        return of(message, heapBytes(message));
     }
 
-    /** The bytes of the heap that a decoded message takes, at most. */
+    /** Returns the size of a message whose {@link #heapBytes} are known. */
+    public static int of(Message message, long heapBytes) {
+        long half = (heapBytes - HEAP_ALLOWANCE + 1) / 2;
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(message.getSerializedSize(), half));
+    }
+
+    /** Returns the most heap that a message of this size can occupy. */
+    public static long maxHeapBytes(int size) {
+        return 2L * size + HEAP_ALLOWANCE;
+    }
+
+    /** Estimates the heap that a decoded message occupies. */
     public static long heapBytes(Message message) {
-        return MESSAGE_BYTES
-                + (long) FEW_ENTRIES * (ENTRY_BYTES + DATA_BYTES)
-                + message.getSerializedSize()
-                + objects(message);
+        return message.getSerializedSize() + objects(message);
     }
 
-    /** The memory of the parts of which a message can have any number. */
     private static long objects(Message message) {
-        long bytes = unknown(message);
         int entries = message.getEntriesCount();
-        if (entries > FEW_ENTRIES) {
-            bytes += (long) entries * (ENTRY_BYTES + DATA_BYTES);
-        }
+        long bytes = MESSAGE_BYTES + (long) entries * (ENTRY_BYTES + DATA_BYTES) + objects(message.getUnknownFields());
         for (int i = 0; i < entries; i++) {
-            bytes += unknown(message.getEntries(i));
+            bytes += objects(message.getEntries(i).getUnknownFields());
         }
         for (int i = 0; i < message.getResponsesCount(); i++) {
-            bytes += heapBytes(message.getResponses(i));
+            bytes += objects(message.getResponses(i));
         }
-        return message.hasSnapshot() ? bytes + objects(message.getSnapshot()) : bytes;
+        return bytes
+                + (message.hasContext() ? DATA_BYTES : 0)
+                + (message.hasSnapshot() ? objects(message.getSnapshot()) : 0);
     }
 
     private static long objects(Snapshot snapshot) {
-        ConfState state = snapshot.getMetadata().getConfState();
+        SnapshotMetadata metadata = snapshot.getMetadata();
+        ConfState state = metadata.getConfState();
         long members = (long) state.getVotersCount()
                 + state.getLearnersCount()
                 + state.getVotersOutgoingCount()
                 + state.getLearnersNextCount();
-        return unknown(snapshot)
-                + unknown(snapshot.getMetadata())
-                + unknown(state)
-                + (members > FEW_ENTRIES ? members * NUMBER_BYTES : 0);
+        return 3 * MESSAGE_BYTES
+                + DATA_BYTES
+                + members * NUMBER_BYTES
+                + objects(snapshot.getUnknownFields())
+                + objects(metadata.getUnknownFields())
+                + objects(state.getUnknownFields());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Nearly all messages share the empty set, and equals() is much slower.
+    private static long objects(UnknownFieldSet fields) {
+        if (fields == UnknownFieldSet.getDefaultInstance()) {
+            return 0;
+        }
+        long bytes = UNKNOWN_SET_BYTES;
+        for (UnknownFieldSet.Field field : fields.asMap().values()) {
+            bytes += objects(field.getVarintList(), WireFormat.WIRETYPE_VARINT)
+                    + objects(field.getFixed32List(), WireFormat.WIRETYPE_FIXED32)
+                    + objects(field.getFixed64List(), WireFormat.WIRETYPE_FIXED64)
+                    + objects(field.getLengthDelimitedList(), WireFormat.WIRETYPE_LENGTH_DELIMITED)
+                    + objects(field.getGroupList(), WireFormat.WIRETYPE_START_GROUP);
+            for (UnknownFieldSet group : field.getGroupList()) {
+                bytes += objects(group);
+            }
+        }
+        return bytes;
+    }
+
+    private static long objects(List<?> values, int wireType) {
+        long count = values.size();
+        return count == 0 ? 0 : UNKNOWN_BYTES + (count - 1) * UNKNOWN_AGAIN_BYTES + count * valueBytes(wireType);
     }
 
     /**
@@ -161,15 +189,6 @@ public final class DecodedSize {
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("protobuf cannot parse what it has written", e);
         }
-    }
-
-    private static long unknown(MessageOrBuilder message) {
-        UnknownFieldSet fields = message.getUnknownFields();
-        // Nearly all fields with different numbers take three bytes or more each: only few numbers fit into a tag of
-        // one byte.
-        return fields.equals(UnknownFieldSet.getDefaultInstance())
-                ? 0
-                : UNKNOWN_SET_BYTES + (fields.getSerializedSize() + 2L) / 3 * UNKNOWN_BYTES;
     }
 
     private void add(long more) {
@@ -226,11 +245,14 @@ public final class DecodedSize {
         in.popLimit(outer);
     }
 
-    private static int unknownBytes(int tag, int before) {
-        if (tag == before) {
-            return UNKNOWN_AGAIN_BYTES;
-        }
-        return before == 0 ? UNKNOWN_SET_BYTES + UNKNOWN_BYTES : UNKNOWN_BYTES;
+    private static int unknownBytes(int tag, int previousTag) {
+        int field = tag == previousTag ? UNKNOWN_AGAIN_BYTES : UNKNOWN_BYTES;
+        int set = previousTag == 0 ? UNKNOWN_SET_BYTES : 0;
+        return set + field + valueBytes(WireFormat.getTagWireType(tag));
+    }
+
+    private static int valueBytes(int wireType) {
+        return wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? DATA_BYTES : 0;
     }
 
     /** Skips an unknown field. If it is a group, counts the fields in it. */

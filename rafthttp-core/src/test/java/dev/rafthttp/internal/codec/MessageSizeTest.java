@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class DecodedSizeTest {
+class MessageSizeTest {
     private static final int COUNT = 20_000;
 
     /** Bytes that need many times as much memory when they are decoded. No message has fields 100 and above. */
@@ -39,7 +39,7 @@ class DecodedSizeTest {
                 Arguments.of("entries of an unknown type", repeated("3a020863")),
                 Arguments.of("an unknown number, again and again", repeated("a00601")),
                 Arguments.of("unknown numbers, all others", others()),
-                Arguments.of("unknown bytes", repeated("a20600")),
+                Arguments.of("unknown bytes", repeated("a206017a")),
                 Arguments.of("unknown groups", repeated("a306a406")),
                 Arguments.of("a type that is unknown", repeated("0863")),
                 Arguments.of("voters", conf(false)),
@@ -120,7 +120,7 @@ class DecodedSizeTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("amplifiers")
     void shouldCoverWhatTheHeapHoldsWhenBytesBecomeManyTimesAsMuch(String what, ByteString encoded) throws IOException {
-        long estimate = DecodedSize.of(Message.getDescriptor(), encoded, 0, Long.MAX_VALUE);
+        long estimate = MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, Long.MAX_VALUE);
 
         long held = heldBy(encoded);
         for (int again = 0; (held > estimate || held * 8 < estimate) && again < 9; again++) {
@@ -129,8 +129,13 @@ class DecodedSizeTest {
         }
         assertThat(estimate).as(what).isBetween(held, held * 8);
         Message decoded = decode(encoded);
-        assertThat(DecodedSize.heapBytes(decoded)).as("heap of %s", what).isGreaterThanOrEqualTo(held);
-        assertThat((long) DecodedSize.weight(decoded)).as("weight of %s", what).isGreaterThanOrEqualTo(held / 2);
+        assertThat(MessageSize.heapBytes(decoded)).as("heap of %s", what).isGreaterThanOrEqualTo(held);
+        assertThat((long) MessageSize.of(decoded))
+                .as("weight of %s", what)
+                .isGreaterThanOrEqualTo((held - MessageSize.HEAP_ALLOWANCE) / 2);
+        assertThat(MessageSize.heapBytesToParse(Message.getDescriptor(), decoded.toByteString(), 0, Long.MAX_VALUE))
+                .as("receiver's estimate for %s", what)
+                .isLessThanOrEqualTo(MessageSize.maxHeapBytes(MessageSize.of(decoded)));
     }
 
     /** The heap that a decoded message needs after a garbage collection. */
@@ -166,24 +171,45 @@ class DecodedSizeTest {
         }
         ByteString encoded = app.build().toByteString();
 
-        assertThat(DecodedSize.of(Message.getDescriptor(), encoded, 0, Long.MAX_VALUE))
+        assertThat(MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, Long.MAX_VALUE))
                 .isLessThan(2L * encoded.size() + 200);
-        assertThat(DecodedSize.weight(app.build())).isEqualTo(encoded.size());
+        assertThat(MessageSize.of(app.build())).isEqualTo(encoded.size());
     }
 
     @Test
     void shouldWeighHalfOfWhatItBecomesWhenAMessageBecomesMuch() throws IOException {
         Message message = Message.parseFrom(repeated("3a00"));
 
-        assertThat(DecodedSize.weight(message)).isBetween(COUNT * 30, COUNT * 70);
-        assertThat(DecodedSize.weight(Message.parseFrom(repeated("a00601")))).isBetween(COUNT * 50, COUNT * 100);
+        assertThat(MessageSize.of(message)).isBetween(COUNT * 30, COUNT * 70);
+        assertThat(MessageSize.of(Message.parseFrom(repeated("a00601")))).isBetween(COUNT * 5, COUNT * 20);
+    }
+
+    @Test
+    void shouldUseEncodedLengthWhenEntryHasLargeUnknownField() throws IOException {
+        int raftRsContext = 6;
+        Message message = Message.parseFrom(field(7, field(raftRsContext, ByteString.copyFrom(new byte[1_300_000]))));
+
+        assertThat(MessageSize.of(message)).isEqualTo(message.getSerializedSize());
+    }
+
+    @Test
+    void shouldNeverEstimateMoreAtReceiverThanAtSender() {
+        long seed = Seed.or(17);
+        RandomMessages messages = new RandomMessages(seed);
+        for (int i = 0; i < 5_000; i++) {
+            Message message = messages.next();
+
+            assertThat(MessageSize.heapBytesToParse(Message.getDescriptor(), message.toByteString(), 0, Long.MAX_VALUE))
+                    .as(Seed.howToRepeat(seed))
+                    .isLessThanOrEqualTo(MessageSize.heapBytes(message));
+        }
     }
 
     @Test
     void shouldStopAtTheLimitWhenMoreFollows() {
         ByteString encoded = repeated("3a00");
 
-        assertThatThrownBy(() -> DecodedSize.of(Message.getDescriptor(), encoded, 0, 100_000))
+        assertThatThrownBy(() -> MessageSize.heapBytesToParse(Message.getDescriptor(), encoded, 0, 100_000))
                 .isInstanceOf(FrameTooLargeException.class)
                 .hasMessageMatching("decoded, the message would take more than the limit of 100000 bytes:"
                         + " 1000\\d\\d with its first \\d{3,4} bytes");
@@ -201,7 +227,7 @@ class DecodedSizeTest {
             }
             ByteString damaged = ByteString.copyFrom(bytes, 0, random.nextInt(bytes.length + 1));
 
-            long estimate = DecodedSize.of(Message.getDescriptor(), damaged, 0, Long.MAX_VALUE);
+            long estimate = MessageSize.heapBytesToParse(Message.getDescriptor(), damaged, 0, Long.MAX_VALUE);
 
             assertThat(estimate).as(Seed.howToRepeat(seed)).isGreaterThanOrEqualTo(damaged.size());
             assertAllRead(damaged, estimate);
@@ -216,8 +242,8 @@ class DecodedSizeTest {
             return;
         }
         ByteString more = bytes.concat(ByteString.copyFrom(new byte[] {0x3a, 0}));
-        assertThat(DecodedSize.of(Message.getDescriptor(), more, 0, Long.MAX_VALUE))
-                .isEqualTo(estimate + 2 + DecodedSize.ENTRY_BYTES);
+        assertThat(MessageSize.heapBytesToParse(Message.getDescriptor(), more, 0, Long.MAX_VALUE))
+                .isEqualTo(estimate + 2 + MessageSize.ENTRY_BYTES);
     }
 
     @ParameterizedTest
@@ -238,8 +264,8 @@ class DecodedSizeTest {
             frame.putLong(0);
         }
         FrameDecoder decoder = kind.equals("message")
-                ? new MessageDecoder(FrameLimits.DEFAULT, MemoryBudget.unlimited())
-                : new MsgAppV2Decoder(1, 2, FrameLimits.DEFAULT, MemoryBudget.unlimited());
+                ? new MessageDecoder(FrameLimits.DEFAULT)
+                : new MsgAppV2Decoder(1, 2, FrameLimits.DEFAULT);
         RecordingSink sink = new RecordingSink();
 
         decoder.decode(frame.flip(), sink);

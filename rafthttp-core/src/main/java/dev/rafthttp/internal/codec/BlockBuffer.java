@@ -1,0 +1,68 @@
+package dev.rafthttp.internal.codec;
+
+import dev.rafthttp.internal.memory.ArrayPool;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.spi.Compression;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Provides the buffer for one block at a time. Small blocks use an array of the stream's own; larger ones borrow a
+ * pooled array, which is charged to the budget. Any thread may close it.
+ */
+final class BlockBuffer {
+    private static final int SMALL_BYTES = 4 << 10;
+    private static final int LARGE_BYTES = BlockHeader.BYTES
+            + Compression.maxCompressedBytes(BlockHeader.MAX_FRAME_BYTES)
+            + BlockHeader.CHECKSUM_BYTES;
+    private static final ArrayPool<ByteBuffer> POOL = new ArrayPool<>(8, () -> ByteBuffer.allocate(LARGE_BYTES));
+
+    private final MemoryBudget budget;
+    private final ByteBuffer small = ByteBuffer.allocate(SMALL_BYTES);
+
+    // Written under the lock.
+    private volatile @Nullable ByteBuffer borrowed;
+    private boolean closed;
+
+    BlockBuffer(MemoryBudget budget) {
+        this.budget = budget;
+    }
+
+    /** Returns an empty buffer with this many bytes remaining. It replaces the previous one. */
+    ByteBuffer acquire(int bytes) {
+        release();
+        return (bytes <= SMALL_BYTES ? small : borrow()).clear().limit(bytes);
+    }
+
+    private synchronized ByteBuffer borrow() {
+        ByteBuffer buffer = POOL.acquire();
+        if (!closed) {
+            budget.charge(LARGE_BYTES);
+            borrowed = buffer;
+        }
+        return buffer;
+    }
+
+    /** Recycles the current buffer, which nothing may read or write anymore. */
+    void release() {
+        ByteBuffer buffer = borrowed == null ? null : detach();
+        if (buffer != null) {
+            POOL.release(buffer);
+        }
+    }
+
+    /** Releases the charge, but does not recycle the buffer, because it may still be in use. */
+    synchronized void close() {
+        closed = true;
+        detach();
+    }
+
+    private synchronized @Nullable ByteBuffer detach() {
+        ByteBuffer buffer = borrowed;
+        if (buffer != null) {
+            borrowed = null;
+            budget.release(LARGE_BYTES);
+        }
+        return buffer;
+    }
+}

@@ -1,0 +1,185 @@
+package dev.rafthttp.internal.memory;
+
+import dev.rafthttp.internal.codec.MessageSize;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Grants memory to the streams of one type, for the messages that they are decoding or that Raft has not accepted yet.
+ * A stream that is denied memory stops reading until it is granted. Thread-safe.
+ *
+ * <p>A frame does not announce its total size, so a stream asks for more while it holds memory, and streams could
+ * deadlock. To prevent that, they share only a small pool, and one <i>privileged</i> stream at a time may exceed it.
+ * That stream can always complete its message. The privilege then passes to the stream that has waited longest.
+ */
+public final class DecoderMemory {
+    /** The part of each message that is not charged, so that heartbeats and votes never wait. */
+    public static final int FREE_BYTES = 16 << 10;
+
+    private final MemoryBudget budget;
+    private final long poolBytes;
+
+    // Guarded by this.
+    private final Set<Reservation> waiting = new LinkedHashSet<>();
+    private long pooledBytes;
+    private @Nullable Reservation privileged;
+
+    DecoderMemory(MemoryBudget budget) {
+        this.budget = budget;
+        this.poolBytes = budget.maxBytes() / 16;
+    }
+
+    /**
+     * Opens the reservation of one stream.
+     *
+     * @param onGranted runs when a denied request should be repeated. Called on any thread; must not block
+     */
+    public Reservation open(Runnable onGranted) {
+        return new Reservation(onGranted);
+    }
+
+    private boolean grant(Reservation stream) {
+        if (!stream.equals(privileged)) {
+            long pooled = pooledBytes - stream.granted + stream.requested;
+            // A stream must leave as much in the pool as it holds, so that large messages cannot lock out small ones.
+            if (pooled + stream.requested <= poolBytes) {
+                pooledBytes = pooled;
+            } else if (privileged == null) {
+                pooledBytes -= stream.granted;
+                privileged = stream;
+            } else {
+                return false;
+            }
+        }
+        stream.granted = stream.requested;
+        return true;
+    }
+
+    /** The memory for one stream's current message. */
+    public final class Reservation {
+        private final Runnable onGranted;
+
+        // Guarded by the enclosing instance.
+        private long requested;
+        private long granted;
+        private long charged;
+        private boolean retained;
+        private boolean closed;
+
+        /** Lets small messages skip the lock. */
+        private volatile boolean inUse;
+
+        private Reservation(Runnable onGranted) {
+            this.onGranted = onGranted;
+        }
+
+        /**
+         * Reserves memory for the current message. After a denial, the caller repeats the request when it is notified,
+         * and also periodically, because memory that other consumers release causes no notification.
+         *
+         * @param totalBytes including what is already reserved
+         * @return whether the caller may use that much
+         */
+        public boolean tryReserve(long totalBytes) {
+            long needed = totalBytes - FREE_BYTES;
+            long missing;
+            synchronized (DecoderMemory.this) {
+                if (closed || needed <= charged) {
+                    return !closed;
+                }
+                inUse = true;
+                if (needed > granted) {
+                    requested = needed;
+                    if (!grant(this)) {
+                        waiting.add(this);
+                        budget.recordPressure();
+                        return false;
+                    }
+                    waiting.remove(this);
+                }
+                missing = needed - charged;
+            }
+            // The two privileged streams can need the whole budget, so neither may depend on what the pools hold.
+            long limit = budget.maxBytes() + 2 * (poolBytes + MessageSize.HEAP_ALLOWANCE);
+            return budget.reclaim(limit - missing, 0) && chargeGranted();
+        }
+
+        private boolean chargeGranted() {
+            synchronized (DecoderMemory.this) {
+                setCharged(granted);
+                return !closed;
+            }
+        }
+
+        private void setCharged(long bytes) {
+            budget.charge(bytes - charged);
+            charged = bytes;
+        }
+
+        /**
+         * Stops charging the decoded message, because its recipient may charge it. The caller then calls {@link
+         * #release} or {@link #retain}.
+         */
+        public void beginDelivery() {
+            if (inUse) {
+                synchronized (DecoderMemory.this) {
+                    setCharged(0);
+                }
+            }
+        }
+
+        /** Charges the message again until {@link #release}, even if its stream is closed before that. */
+        public void retain() {
+            synchronized (DecoderMemory.this) {
+                retained = granted > 0;
+                setCharged(granted);
+            }
+        }
+
+        /** Releases the memory of the current message. */
+        public void release() {
+            if (!inUse) {
+                return;
+            }
+            List<Reservation> woken = new ArrayList<>();
+            synchronized (DecoderMemory.this) {
+                if (equals(privileged)) {
+                    privileged = null;
+                } else {
+                    pooledBytes -= granted;
+                }
+                setCharged(0);
+                granted = 0;
+                retained = false;
+                inUse = false;
+                waiting.remove(this);
+                waiting.removeIf(stream -> grant(stream) && woken.add(stream));
+            }
+            woken.forEach(stream -> stream.onGranted.run());
+        }
+
+        /** Returns whether this stream holds memory while another waits for it. */
+        public boolean isContended() {
+            if (!inUse) {
+                return false;
+            }
+            synchronized (DecoderMemory.this) {
+                return granted > 0 && !waiting.isEmpty() && !waiting.contains(this);
+            }
+        }
+
+        /** Denies further requests, and releases the memory unless it is retained. */
+        public void close() {
+            synchronized (DecoderMemory.this) {
+                closed = true;
+                if (retained) {
+                    return;
+                }
+            }
+            release();
+        }
+    }
+}

@@ -1,0 +1,285 @@
+package dev.rafthttp.internal.memory;
+
+import dev.rafthttp.StreamType;
+import dev.rafthttp.internal.codec.MessageSize;
+import dev.rafthttp.internal.util.LogText;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
+
+/**
+ * Bounds the memory that traffic occupies in a process: queued messages, messages being written or decoded, request
+ * bodies and buffers. Thread-safe.
+ *
+ * <p>A consumer that can discard messages registers as a {@link Reclaimable}. Other consumers ask first: a stream waits
+ * for its {@link DecoderMemory}, and a request fails if its {@link Quota} is exhausted. When memory is short, it is
+ * reclaimed in this order:
+ *
+ * <ol>
+ *   <li>Messages that are queued for stalled receivers.
+ *   <li>Writes to stalled receivers, if together they occupy more than a third of the budget.
+ *   <li>Messages in the largest queues.
+ * </ol>
+ *
+ * <p>Reclaiming calls into other consumers and their listeners, so callers must not hold a lock.
+ */
+public final class MemoryBudget {
+    /** The maximum size of this JVM's heap. */
+    public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+    /** The other half of the heap is for connections, transient copies and the garbage collector. */
+    private static final MemoryBudget PROCESS = new MemoryBudget(HEAP_BYTES / 2);
+
+    /** etcd's limit for a message. */
+    private static final int MAX_MESSAGE_BYTES = 512 << 20;
+
+    /** Limits the peers, whose connections and small buffers are not charged. A stalled peer needs about 200 KiB. */
+    private static final long HEAP_BYTES_PER_PEER = 768 << 10;
+
+    private final long maxBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final AtomicInteger peers = new AtomicInteger();
+    private final List<Reclaimable> consumers = new CopyOnWriteArrayList<>();
+    private final Pressure pressure = new Pressure();
+    private final Quota requests;
+
+    /** Separate, so that a stream with heartbeats never waits for entries that Raft has not accepted yet. */
+    private final DecoderMemory msgAppStreams;
+
+    private final DecoderMemory messageStreams;
+
+    /** A consumer that can release memory by discarding messages. Its methods are called without a lock. */
+    public interface Reclaimable {
+        /** Returns how much it can release now. */
+        Usage usage();
+
+        /** Drops queued messages of at least this size in total, or as many as it may. */
+        void dropQueued(long bytes);
+
+        /** Aborts the writes in flight, and releases their memory before it returns. */
+        void abortWrites();
+    }
+
+    /**
+     * The reclaimable memory of a consumer.
+     *
+     * @param stalled whether its receiver has stopped making progress
+     */
+    public record Usage(long queuedBytes, long inFlightBytes, boolean stalled) {
+        public static final Usage NONE = new Usage(0, 0, false);
+    }
+
+    private record Candidate(Reclaimable consumer, Usage usage) {}
+
+    public MemoryBudget(long maxBytes) {
+        this.maxBytes = maxBytes;
+        this.requests = Quota.forRequests(this);
+        this.msgAppStreams = new DecoderMemory(this);
+        this.messageStreams = new DecoderMemory(this);
+    }
+
+    /** Returns the budget that all transports in this JVM share by default. */
+    public static MemoryBudget ofProcess() {
+        return PROCESS;
+    }
+
+    /** Returns a budget that is never exhausted, for tools that bound their own memory. */
+    public static MemoryBudget unlimited() {
+        return new MemoryBudget(1L << 60);
+    }
+
+    public long maxBytes() {
+        return maxBytes;
+    }
+
+    public long usedBytes() {
+        return usedBytes.get();
+    }
+
+    /**
+     * Returns the largest supported {@linkplain MessageSize message size}. A decoded message occupies up to twice its
+     * size, and both lanes must be able to decode one at the same time.
+     */
+    public int maxMessageBytes() {
+        return (int) Math.min(MAX_MESSAGE_BYTES, maxBytes / 4);
+    }
+
+    /**
+     * Returns a configured message size limit.
+     *
+     * @throws IllegalArgumentException if it exceeds {@link #maxMessageBytes}
+     */
+    public int checkMessageLimit(long bytes) {
+        if (bytes > maxMessageBytes()) {
+            throw new IllegalArgumentException("message size limit of " + bytes + " bytes exceeds the "
+                    + maxMessageBytes() + " bytes that a memory budget of " + LogText.size(maxBytes)
+                    + " supports; increase the heap");
+        }
+        return (int) bytes;
+    }
+
+    /** Returns how many bytes of heartbeats, votes and responses each queue may keep, however short memory is. */
+    public long urgentBytesPerQueue() {
+        return maxBytes / 16 / peers();
+    }
+
+    /** Returns how long memory has been short without interruption, or zero if it is not short now. */
+    public Duration pressure() {
+        return pressure.duration(System.nanoTime());
+    }
+
+    /** Returns the quota for the bodies of requests on the peer port. */
+    public Quota requests() {
+        return requests;
+    }
+
+    /** Returns the memory for decoding the streams of one type. */
+    public DecoderMemory streams(StreamType type) {
+        return type == StreamType.MSGAPP ? msgAppStreams : messageStreams;
+    }
+
+    /** Returns the number of peers that share this budget, and at least 1. */
+    public int peers() {
+        return Math.max(1, peers.get());
+    }
+
+    /**
+     * Checks that the heap is large enough for more peers.
+     *
+     * @throws IllegalStateException if it is not
+     */
+    public void checkPeerLimit(int additionalPeers) {
+        long total = (long) peers.get() + additionalPeers;
+        if (total * HEAP_BYTES_PER_PEER > HEAP_BYTES) {
+            throw new IllegalStateException("too many peers for a heap of " + LogText.size(HEAP_BYTES) + ": " + total
+                    + " peers need " + LogText.size(total * HEAP_BYTES_PER_PEER) + "; increase -Xmx");
+        }
+    }
+
+    public void peerAdded() {
+        peers.incrementAndGet();
+    }
+
+    public void peerRemoved() {
+        peers.decrementAndGet();
+    }
+
+    public void register(Reclaimable consumer) {
+        consumers.add(consumer);
+    }
+
+    public void unregister(Reclaimable consumer) {
+        consumers.remove(consumer);
+    }
+
+    /** Adds to the used memory, even beyond the limit. May be called with a lock held. */
+    public void charge(long bytes) {
+        usedBytes.addAndGet(bytes);
+    }
+
+    /** Subtracts from the used memory. May be called with a lock held. */
+    public void release(long bytes) {
+        usedBytes.addAndGet(-bytes);
+    }
+
+    /**
+     * Enforces the limit after a message was queued and charged. This may drop that message, but not those of a
+     * healthy receiver with a smaller queue.
+     *
+     * @return whether the limit was exceeded
+     */
+    public boolean enforce(long messageBytes) {
+        // A large message must leave room for smaller ones, or a few slow receivers could lock out all others.
+        long limit = maxBytes - Math.min(messageBytes / 2, maxBytes / 8);
+        if (usedBytes.get() <= limit) {
+            return false;
+        }
+        dropQueued(largerThan(messageBytes, reclaimFromStalled(limit)), limit);
+        return true;
+    }
+
+    /**
+     * Reclaims memory until at most {@code limit} bytes are used. Healthy receivers lose nothing unless that succeeds.
+     *
+     * @param minQueueBytes the queues of healthy receivers are spared below this size
+     * @return whether it succeeded
+     */
+    boolean reclaim(long limit, long minQueueBytes) {
+        if (usedBytes.get() > limit) {
+            List<Candidate> candidates = largerThan(minQueueBytes, reclaimFromStalled(limit));
+            if (usedBytes.get() - sum(candidates, Usage::queuedBytes) <= limit) {
+                dropQueued(candidates, limit);
+            }
+        }
+        return usedBytes.get() <= limit;
+    }
+
+    void recordPressure() {
+        pressure.record(System.nanoTime());
+    }
+
+    /** Returns the consumers that are not stalled. */
+    private List<Candidate> reclaimFromStalled(long limit) {
+        recordPressure();
+        List<Candidate> stalled = new ArrayList<>();
+        List<Candidate> healthy = new ArrayList<>();
+        for (Reclaimable consumer : consumers) {
+            Usage usage = consumer.usage();
+            if (!usage.equals(Usage.NONE)) {
+                (usage.stalled ? stalled : healthy).add(new Candidate(consumer, usage));
+            }
+        }
+        dropQueued(stalled, limit);
+        abortWrites(stalled, limit);
+        return healthy;
+    }
+
+    private void dropQueued(List<Candidate> candidates, long limit) {
+        for (Candidate next : largestFirst(candidates, Usage::queuedBytes)) {
+            long excess = usedBytes.get() - limit;
+            if (excess <= 0) {
+                return;
+            }
+            // Dropping more than the excess amortizes the search over many messages.
+            next.consumer.dropQueued(Math.max(excess, next.usage.queuedBytes / 16));
+        }
+    }
+
+    private void abortWrites(List<Candidate> stalled, long limit) {
+        long stalledBytes = sum(stalled, Usage::inFlightBytes);
+        for (Candidate next : largestFirst(stalled, Usage::inFlightBytes)) {
+            if (usedBytes.get() <= limit || stalledBytes <= maxBytes / 3) {
+                return;
+            }
+            next.consumer.abortWrites();
+            stalledBytes -= next.usage.inFlightBytes;
+        }
+    }
+
+    private static List<Candidate> largerThan(long minQueueBytes, List<Candidate> candidates) {
+        return candidates.stream()
+                .filter(each -> each.usage.queuedBytes >= minQueueBytes)
+                .toList();
+    }
+
+    private static List<Candidate> largestFirst(List<Candidate> candidates, ToLongFunction<Usage> bytes) {
+        return candidates.stream()
+                .filter(each -> bytes.applyAsLong(each.usage) > 0)
+                .sorted(Comparator.comparingLong(each -> -bytes.applyAsLong(each.usage)))
+                .toList();
+    }
+
+    private static long sum(List<Candidate> candidates, ToLongFunction<Usage> bytes) {
+        return candidates.stream().map(Candidate::usage).mapToLong(bytes).sum();
+    }
+
+    @Override
+    public String toString() {
+        return LogText.size(usedBytes.get()) + " of " + LogText.size(maxBytes) + " in use";
+    }
+}

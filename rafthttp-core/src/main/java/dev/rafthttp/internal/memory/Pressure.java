@@ -1,0 +1,30 @@
+package dev.rafthttp.internal.memory;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/** Measures how long memory has been short. Thread-safe. */
+final class Pressure {
+    /** Shortages belong to one period unless they are further apart. Raft retries dropped entries much sooner. */
+    private static final long MAX_GAP_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private boolean recorded;
+    private long firstNanos;
+    private long lastNanos;
+
+    synchronized void record(long nowNanos) {
+        if (!isOngoing(nowNanos)) {
+            firstNanos = nowNanos;
+        }
+        lastNanos = nowNanos;
+        recorded = true;
+    }
+
+    synchronized Duration duration(long nowNanos) {
+        return Duration.ofNanos(isOngoing(nowNanos) ? Math.max(0, lastNanos - firstNanos) : 0);
+    }
+
+    private boolean isOngoing(long nowNanos) {
+        return recorded && nowNanos - lastNanos <= MAX_GAP_NANOS;
+    }
+}

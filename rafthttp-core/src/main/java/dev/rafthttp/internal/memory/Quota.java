@@ -1,0 +1,194 @@
+package dev.rafthttp.internal.memory;
+
+import dev.rafthttp.MemberId;
+import dev.rafthttp.internal.codec.MessageSize;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.util.LogText;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a {@link MemoryBudget} that one kind of request, or one sender, may use. A request that exceeds it fails.
+ * Thread-safe.
+ */
+public final class Quota {
+    /** The part of each request that is not charged, and the unit in which more is charged. */
+    public static final int FREE_BYTES = 64 << 10;
+
+    /** Enough for a heartbeat or a vote. Smaller, because unauthenticated clients can open thousands of requests. */
+    private static final int UNAUTHENTICATED_FREE_BYTES = 4 << 10;
+
+    private final MemoryBudget budget;
+    private final @Nullable Quota parent;
+    private final String name;
+    private final long maxBytes;
+    private final int freeBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final Map<Optional<MemberId>, Quota> senders = new ConcurrentHashMap<>();
+
+    /**
+     * Creates a quota that is a direct part of the budget.
+     *
+     * @param name a plural noun for error messages, such as {@code posts from the node}
+     */
+    public Quota(MemoryBudget budget, String name, long maxBytes) {
+        this(budget, null, name, maxBytes, FREE_BYTES);
+    }
+
+    private Quota(MemoryBudget budget, @Nullable Quota parent, String name, long maxBytes, int freeBytes) {
+        this.budget = budget;
+        this.parent = parent;
+        this.name = name;
+        this.maxBytes = maxBytes;
+        this.freeBytes = freeBytes;
+    }
+
+    /** Sized so that the quota of each sender holds the largest decoded message. */
+    static Quota forRequests(MemoryBudget budget) {
+        long perSender = budget.maxBytes() / 2 + MessageSize.HEAP_ALLOWANCE + FREE_BYTES;
+        return new Quota(budget, "requests", perSender / 2 * 3);
+    }
+
+    /**
+     * Returns the quota of one sender, which is two thirds of this one.
+     *
+     * @param member empty for all senders whose identity no certificate proves, because anyone can claim a member's ID
+     */
+    public Quota of(Optional<MemberId> member) {
+        return senders.computeIfAbsent(
+                member,
+                key -> new Quota(
+                        budget,
+                        this,
+                        member.map(id -> "requests from peer " + id).orElse("unauthenticated requests"),
+                        maxBytes / 3 * 2,
+                        member.isPresent() ? FREE_BYTES : UNAUTHENTICATED_FREE_BYTES));
+    }
+
+    /** Discards the quotas of a removed member. Open charges stay valid. */
+    public void forget(MemberId member) {
+        senders.remove(Optional.of(member));
+        senders.values().forEach(quota -> quota.forget(member));
+    }
+
+    /** Opens the charge of one request. */
+    public Charge open() {
+        return new Charge();
+    }
+
+    public long usedBytes() {
+        return usedBytes.get();
+    }
+
+    public long maxBytes() {
+        return maxBytes;
+    }
+
+    private void acquire(long bytes, long requestBytes) {
+        long before;
+        do {
+            // Checked before it is added, so that a rejected request does not cause another to be rejected.
+            before = usedBytes.get();
+            check(bytes, before);
+        } while (!usedBytes.compareAndSet(before, before + bytes));
+        try {
+            if (parent != null) {
+                parent.acquire(bytes, requestBytes);
+            } else if (budget.reclaim(budget.maxBytes() - bytes, requestBytes)) {
+                budget.charge(bytes);
+            } else {
+                throw exceeded(bytes, budget.toString());
+            }
+        } catch (MemoryLimitException e) {
+            usedBytes.addAndGet(-bytes);
+            throw e;
+        }
+    }
+
+    private void check(long bytes, long used) {
+        if (bytes > maxBytes - used) {
+            budget.recordPressure();
+            throw exceeded(bytes, name + " use " + LogText.size(used) + " of " + LogText.size(maxBytes));
+        }
+    }
+
+    private static MemoryLimitException exceeded(long bytes, String usage) {
+        return new MemoryLimitException(
+                "memory limit exceeded: cannot reserve " + LogText.size(bytes) + " (" + usage + ")");
+    }
+
+    private void release(long bytes) {
+        usedBytes.addAndGet(-bytes);
+        if (parent != null) {
+            parent.release(bytes);
+        } else {
+            budget.release(bytes);
+        }
+    }
+
+    /** The memory of one request. One thread at a time reserves and releases it; any thread may close it. */
+    public final class Charge implements AutoCloseable {
+        private final AtomicLong charged = new AtomicLong();
+        private volatile boolean closed;
+
+        /** Includes the free bytes. Owned by the reserving thread. */
+        private long reserved = freeBytes;
+
+        private Charge() {}
+
+        /**
+         * Reserves memory for the request.
+         *
+         * @param totalBytes including what is already reserved
+         * @throws MemoryLimitException if it is not available. The earlier reservation remains
+         */
+        public void reserve(long totalBytes) {
+            if (totalBytes <= reserved) {
+                return;
+            }
+            long bytes = (totalBytes - reserved + FREE_BYTES - 1) / FREE_BYTES * FREE_BYTES;
+            acquire(bytes, totalBytes);
+            charged.addAndGet(bytes);
+            reserved += bytes;
+            if (closed) {
+                // The closing thread may have released the charge before it grew.
+                releaseCharged();
+            }
+        }
+
+        /**
+         * Checks an announced length against the quota without reserving it, so that a client cannot occupy memory by
+         * sending only headers.
+         *
+         * @param totalBytes negative if the length is unknown
+         * @throws MemoryLimitException if it would not fit now
+         */
+        public void expect(long totalBytes) {
+            for (Quota quota = Quota.this; quota != null && totalBytes > reserved; quota = quota.parent) {
+                quota.check(totalBytes - reserved, quota.usedBytes());
+            }
+        }
+
+        /** Releases everything that is reserved. */
+        public void release() {
+            if (reserved > freeBytes) {
+                reserved = freeBytes;
+                releaseCharged();
+            }
+        }
+
+        private void releaseCharged() {
+            Quota.this.release(charged.getAndSet(0));
+        }
+
+        /** Releases everything, including later reservations. */
+        @Override
+        public void close() {
+            closed = true;
+            releaseCharged();
+        }
+    }
+}

@@ -1,0 +1,364 @@
+package dev.rafthttp.internal.queue;
+
+import dev.rafthttp.DropReason;
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.MemberId;
+import dev.rafthttp.RaftCallback;
+import dev.rafthttp.internal.error.MemoryLimitException;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.MemoryBudget.Usage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queues messages for one consumer in {@linkplain FairQueue fair order}, and charges them to the {@link MemoryBudget}
+ * until they are written.
+ *
+ * <p>A message is charged first, and the budget is enforced afterwards. So a new message competes for memory with
+ * those that are already queued, here and in all other queues, and may be dropped in their place.
+ *
+ * <p>Thread-safe. The queue's monitor guards all state. It is not held while the budget is enforced, a listener is
+ * called or a stage is completed.
+ */
+public final class MessageQueue implements MemoryBudget.Reclaimable {
+    /** A consumer that makes no progress for this long is stalled. Shorter than the time to fill many socket buffers. */
+    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** A source is paused when its flow exceeds this. Enough to read one large message while others are written. */
+    private static final long WINDOW_BYTES = 4 << 20;
+
+    /** A flow may always hold this much without pausing its source, so that heartbeats keep flowing. */
+    private static final long MIN_WINDOW_BYTES = 16 << 10;
+
+    private final MemoryBudget budget;
+    private final int maxFlowMessages;
+    private final LongSupplier clock;
+    private final BiConsumer<Envelope, DropReason> onDrop;
+    private final FairQueue queue;
+    private final List<Batch> inFlight = new ArrayList<>(1);
+
+    /** Mirrors the number of queued messages, for readers without the lock. */
+    private final AtomicInteger messages = new AtomicInteger();
+
+    private long losslessBytes;
+    private int pausedSources;
+    private long ungroupedAdded;
+    private long ungroupedRemoved;
+    private volatile long progressNanos;
+    private boolean closed;
+
+    /**
+     * @param maxFlowMessages the limit for the bulk messages of one peer and group, and for their urgent messages
+     * @param onDrop receives each message that is rejected or dropped, on any thread. Must not block
+     */
+    public MessageQueue(
+            MemoryBudget budget, int maxFlowMessages, LongSupplier clock, BiConsumer<Envelope, DropReason> onDrop) {
+        this.budget = budget;
+        this.maxFlowMessages = maxFlowMessages;
+        this.clock = clock;
+        this.onDrop = onDrop;
+        this.queue = new FairQueue(clock);
+        budget.register(this);
+    }
+
+    /** Adds a message. Returns false if it was dropped, which has then been reported. */
+    public boolean offer(QueuedMessage message) {
+        DropReason rejection = null;
+        synchronized (this) {
+            if (closed) {
+                rejection = DropReason.CLOSED;
+            } else if (queue.offer(message, maxFlowMessages)) {
+                added(message);
+            } else {
+                rejection = DropReason.QUEUE_FULL;
+            }
+        }
+        if (rejection != null) {
+            onDrop.accept(message.envelope(), rejection);
+            return false;
+        }
+        return !budget.enforce(message.bytes) || !isDropped(message);
+    }
+
+    private synchronized boolean isDropped(QueuedMessage message) {
+        return message.dropped;
+    }
+
+    /**
+     * Adds a message, and applies backpressure if its flow is full. The message is dropped only if memory is short.
+     *
+     * @return a stage that completes when the source may continue, because the message has been written or dropped
+     */
+    public CompletionStage<Void> put(QueuedMessage message) {
+        CompletionStage<Void> stage = add(message);
+        budget.enforce(message.bytes);
+        return stage;
+    }
+
+    /**
+     * Like {@link #put}, but the message is never dropped for lack of memory. Backpressure begins earlier instead, and
+     * the paused source remains responsible for charging the message.
+     */
+    public CompletionStage<Void> putLossless(QueuedMessage message) {
+        message.droppable = false;
+        return put(message);
+    }
+
+    private CompletionStage<Void> add(QueuedMessage message) {
+        synchronized (this) {
+            if (!closed) {
+                Flow flow = queue.flowOf(message.envelope());
+                if (isFull(flow, message)) {
+                    message.backpressure = new CompletableFuture<>();
+                    message.bytes = message.droppable ? message.bytes : 0;
+                    pausedSources++;
+                }
+                queue.add(flow, message);
+                added(message);
+                return message.backpressure == null ? RaftCallback.ACCEPTED : message.backpressure;
+            }
+        }
+        onDrop.accept(message.envelope(), DropReason.CLOSED);
+        return RaftCallback.ACCEPTED;
+    }
+
+    private boolean isFull(Flow flow, QueuedMessage message) {
+        boolean isMemoryShort = !message.droppable && losslessBytes + message.bytes > budget.maxBytes() / 8;
+        long window = isMemoryShort ? MIN_WINDOW_BYTES : Math.min(WINDOW_BYTES, budget.maxBytes() / 8);
+        return flow.messages() >= maxFlowMessages || flow.bytes() + message.bytes > window;
+    }
+
+    private void added(QueuedMessage message) {
+        if (queue.messages() == 1 && inFlight.isEmpty()) {
+            recordProgress();
+        }
+        budget.charge(message.bytes);
+        losslessBytes += message.droppable ? 0 : message.bytes;
+        ungroupedAdded += message.envelope().group() == Envelope.NO_GROUP ? 1 : 0;
+        messages.setRelease(queue.messages());
+    }
+
+    /** Updates the counters for messages that have left the queue, and returns their charge. */
+    private long removed(List<QueuedMessage> removed) {
+        long bytes = 0;
+        for (QueuedMessage message : removed) {
+            bytes += message.bytes;
+            losslessBytes -= message.droppable ? 0 : message.bytes;
+            pausedSources -= message.backpressure == null ? 0 : 1;
+            ungroupedRemoved += message.envelope().group() == Envelope.NO_GROUP ? 1 : 0;
+        }
+        messages.setRelease(queue.messages());
+        return bytes;
+    }
+
+    /**
+     * Dequeues messages until their size reaches {@code targetBytes}. A larger message gets a batch of its own.
+     *
+     * @param bulk false to dequeue only urgent messages
+     * @param abort stops writing the batch when its memory is reclaimed; null if that is impossible. Must not block
+     * @return null if no message is ready
+     */
+    public synchronized @Nullable Batch poll(int targetBytes, boolean bulk, @Nullable Consumer<Throwable> abort) {
+        QueuedMessage next = queue.poll(Integer.MAX_VALUE, bulk);
+        if (next == null) {
+            return null;
+        }
+        Batch batch = new Batch(abort);
+        for (long left = targetBytes; next != null; next = left > 0 ? queue.poll(targetBytes, bulk) : null) {
+            batch.add(next);
+            left -= (long) next.size() + FairQueue.FRAME_BYTES;
+        }
+        batch.bytes = removed(batch.messages);
+        inFlight.add(batch);
+        recordProgress();
+        return batch;
+    }
+
+    /** Dequeued messages, which stay charged until the batch is released. Owned by the consumer. */
+    public final class Batch {
+        private final @Nullable Consumer<Throwable> abort;
+        private final List<CompletableFuture<Void>> backpressure = new ArrayList<>();
+        private List<QueuedMessage> messages = new ArrayList<>();
+        private long bytes;
+        private int count;
+        private long size;
+
+        private Batch(@Nullable Consumer<Throwable> abort) {
+            this.abort = abort;
+        }
+
+        private void add(QueuedMessage message) {
+            messages.add(message);
+            count++;
+            size += message.size();
+            if (message.backpressure != null) {
+                backpressure.add(message.backpressure);
+            }
+        }
+
+        public int count() {
+            return count;
+        }
+
+        /** Returns the total {@linkplain QueuedMessage#size size} of the messages. */
+        public long size() {
+            return size;
+        }
+
+        /** Returns the messages and forgets them, so that they are not kept beside their encoded form. */
+        public List<QueuedMessage> takeMessages() {
+            List<QueuedMessage> taken = messages;
+            messages = List.of();
+            return taken;
+        }
+
+        /** Releases the memory, and resumes the sources that wait for these messages. Idempotent; any thread. */
+        public void release() {
+            synchronized (MessageQueue.this) {
+                if (!inFlight.remove(this)) {
+                    return;
+                }
+            }
+            budget.release(bytes);
+            backpressure.forEach(stage -> stage.complete(null));
+        }
+    }
+
+    /** Records that the consumer is not stalled, for example because it has written part of a batch. */
+    public void recordProgress() {
+        progressNanos = clock.getAsLong();
+    }
+
+    @Override
+    public synchronized Usage usage() {
+        long kept = losslessBytes + Math.min(queue.urgentBytes(), budget.urgentBytesPerQueue());
+        long queuedBytes = Math.max(0, queue.bytes() - kept);
+        long inFlightBytes = 0;
+        for (Batch batch : inFlight) {
+            inFlightBytes += batch.abort == null ? 0 : batch.bytes;
+        }
+        return queuedBytes == 0 && inFlightBytes == 0
+                ? Usage.NONE
+                : new Usage(queuedBytes, inFlightBytes, clock.getAsLong() - progressNanos > STALL_NANOS);
+    }
+
+    @Override
+    public void dropQueued(long bytes) {
+        report(remove(() -> queue.drop(bytes, budget.urgentBytesPerQueue())), DropReason.MEMORY_LIMIT, null);
+    }
+
+    @Override
+    public void abortWrites() {
+        List<Batch> batches;
+        synchronized (this) {
+            batches = List.copyOf(inFlight);
+        }
+        for (Batch batch : batches) {
+            if (batch.abort != null) {
+                batch.abort.accept(new MemoryLimitException(
+                        "memory limit exceeded while the peer was not reading (" + budget + ")"));
+                batch.release();
+            }
+        }
+    }
+
+    /** Drops all queued messages. */
+    public void clear(DropReason reason) {
+        report(remove(queue::drain), reason, null);
+    }
+
+    /**
+     * Drops all queued messages and all later ones. The consumer still releases its batches.
+     *
+     * @param failure fails the stages of paused sources; null to complete them normally
+     */
+    public void close(@Nullable Throwable failure) {
+        synchronized (this) {
+            closed = true;
+        }
+        budget.unregister(this);
+        report(remove(queue::drain), DropReason.CLOSED, failure);
+    }
+
+    private synchronized List<QueuedMessage> remove(Supplier<List<QueuedMessage>> selection) {
+        List<QueuedMessage> dropped = selection.get();
+        dropped.forEach(message -> message.dropped = true);
+        budget.release(removed(dropped));
+        return dropped;
+    }
+
+    private void report(List<QueuedMessage> dropped, DropReason reason, @Nullable Throwable failure) {
+        for (QueuedMessage message : dropped) {
+            onDrop.accept(message.envelope(), reason);
+            if (message.backpressure != null && failure != null) {
+                message.backpressure.completeExceptionally(failure);
+            } else if (message.backpressure != null) {
+                message.backpressure.complete(null);
+            }
+        }
+    }
+
+    /** Demotes groups whose messages the peer is dropping, so that other groups get the stream first. */
+    public synchronized void markStalled(MemberId peer, List<Long> groups, Lane lane) {
+        groups.forEach(group -> queue.markStalled(new Flow.Key(peer.value(), group, lane == Lane.MSGAPP)));
+    }
+
+    /** Returns whether the flow of a message satisfies a condition. False if the queue has no such flow. */
+    synchronized boolean hasFlow(Envelope envelope, Predicate<Flow> condition) {
+        Flow flow = queue.find(Flow.Key.of(envelope));
+        return flow != null && condition.test(flow);
+    }
+
+    /** See {@link FairQueue#hold}. */
+    synchronized Flow hold(Envelope envelope) {
+        return queue.hold(envelope);
+    }
+
+    /** Resumes a held flow, and returns whether it has messages. */
+    synchronized boolean resume(Flow flow) {
+        queue.resume(flow);
+        recordProgress();
+        return flow.isReady();
+    }
+
+    /** Unlike {@link #messages}, this acquires the lock, so a consumer that goes idle cannot miss a message. */
+    public synchronized boolean isEmpty() {
+        return queue.messages() == 0;
+    }
+
+    /** Returns the number of queued messages, without those in batches. */
+    public int messages() {
+        return messages.get();
+    }
+
+    /** Returns the memory that is charged for the queued messages. */
+    public synchronized long bytes() {
+        return queue.bytes();
+    }
+
+    /** Returns the number of queued messages whose source is paused. */
+    public synchronized int pausedSources() {
+        return pausedSources;
+    }
+
+    /** Returns how many messages outside of groups have ever been queued. */
+    public synchronized long ungroupedAdded() {
+        return ungroupedAdded;
+    }
+
+    /** Returns how many messages outside of groups have ever left the queue. */
+    public synchronized long ungroupedRemoved() {
+        return ungroupedRemoved;
+    }
+}

@@ -1,0 +1,54 @@
+package dev.rafthttp.internal.queue;
+
+import dev.rafthttp.Envelope;
+import dev.rafthttp.Lane;
+import dev.rafthttp.internal.codec.MessageSize;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A message in a {@link FairQueue}, measured once by the thread that sends or receives it. */
+public final class QueuedMessage {
+    /** The heap for this object, the envelope and a share of the flow. */
+    private static final int OVERHEAD_BYTES = 128;
+
+    private final Envelope envelope;
+    private final int size;
+
+    // Guarded by the queue's lock.
+    long bytes;
+    boolean droppable = true;
+    boolean dropped;
+
+    @Nullable CompletableFuture<Void> backpressure;
+
+    @Nullable QueuedMessage previous;
+
+    @Nullable QueuedMessage next;
+
+    public QueuedMessage(Envelope envelope) {
+        long heapBytes = MessageSize.heapBytes(envelope.message());
+        this.envelope = envelope;
+        this.size = MessageSize.of(envelope.message(), heapBytes);
+        this.bytes = heapBytes + OVERHEAD_BYTES;
+    }
+
+    /** Adds the memory for an encoded copy that exists beside the message while it is written. */
+    public QueuedMessage withEncodedCopy() {
+        bytes += envelope.message().getSerializedSize();
+        return this;
+    }
+
+    public Envelope envelope() {
+        return envelope;
+    }
+
+    /** Returns the {@linkplain MessageSize size} to which message limits apply. */
+    public int size() {
+        return size;
+    }
+
+    /** Returns whether a message carries entries or a snapshot. All other messages are urgent. */
+    public static boolean isBulk(Envelope envelope) {
+        return Lane.inGroup(envelope.message().getType()) == Lane.MSGAPP;
+    }
+}
