@@ -59,7 +59,7 @@ class RelayStartTest {
                     .isThrownBy(() -> fail(options(Relays.freeUrl(), real, node, "second")))
                     .withMessage("cannot listen on " + node + ": Address already in use");
 
-            assertThat(target.wasDialled()).isFalse();
+            assertThat(target.wasDialed()).isFalse();
         }
     }
 

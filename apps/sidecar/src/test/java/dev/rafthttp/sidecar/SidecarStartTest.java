@@ -32,7 +32,7 @@ class SidecarStartTest extends SidecarFixture {
                     .isThrownBy(() -> start(options))
                     .withMessage("cannot listen on " + nodeA + ": Address already in use");
 
-            assertThat(peer.wasDialled()).isFalse();
+            assertThat(peer.wasDialed()).isFalse();
         }
     }
 
@@ -47,7 +47,7 @@ class SidecarStartTest extends SidecarFixture {
                     .withMessageContaining("cannot listen on")
                     .withMessageContaining("Address already in use");
 
-            assertThat(peer.wasDialled()).isFalse();
+            assertThat(peer.wasDialed()).isFalse();
         }
     }
 
@@ -62,7 +62,7 @@ class SidecarStartTest extends SidecarFixture {
                     .isThrownBy(() -> start(options))
                     .withMessageStartingWith("cannot listen on " + socket + ": another process is listening");
 
-            assertThat(peer.wasDialled()).isFalse();
+            assertThat(peer.wasDialed()).isFalse();
         }
     }
 
@@ -88,7 +88,7 @@ class SidecarStartTest extends SidecarFixture {
                             + snapshots.toRealPath() + " is in use by the sidecar of member a, process "
                             + ProcessHandle.current().pid());
 
-            assertThat(peer.wasDialled()).isFalse();
+            assertThat(peer.wasDialed()).isFalse();
         }
     }
 

@@ -59,7 +59,7 @@ record Step(Fault fault, Member member) {
         return new Outcome(
                 1,
                 acknowledged.size(),
-                writers.refused(),
+                writers.failed(),
                 lost(acknowledged, agreed),
                 agreed.isPresent(),
                 healthyAfter,
@@ -82,7 +82,8 @@ record Step(Fault fault, Member member) {
 
     /** Returns the number of lost acknowledged writes. If the replicas differ, all writes count as lost. */
     static long lost(AcknowledgedWrites written, Optional<Replica> agreed) {
-        return written.lostIn(agreed.map(Replica::entries).orElse(Map.of())).size();
+        return written.missingFrom(agreed.map(Replica::entries).orElse(Map.of()))
+                .size();
     }
 
     @Override

@@ -20,8 +20,8 @@ class LostWritesTest {
 
     @Test
     void shouldCountMissingOrChangedWriteAsLost() {
-        assertThat(written.lostIn(Map.of("a", "1", "b", "2", "c", "3"))).isEmpty();
-        assertThat(written.lostIn(Map.of("a", "other"))).containsExactly("a", "b");
+        assertThat(written.missingFrom(Map.of("a", "1", "b", "2", "c", "3"))).isEmpty();
+        assertThat(written.missingFrom(Map.of("a", "other"))).containsExactly("a", "b");
     }
 
     @Test

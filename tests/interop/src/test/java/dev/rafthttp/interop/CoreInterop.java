@@ -45,7 +45,7 @@ abstract class CoreInterop extends LargeInterop {
 
         cluster.remove(added);
 
-        assertThat(added.process().endsWithin(TIMEOUT))
+        assertThat(added.process().exitsWithin(TIMEOUT))
                 .as("removed member exited")
                 .isTrue();
         Puts.complete(cluster, cluster.members(), written, "with-three", 500, 64);

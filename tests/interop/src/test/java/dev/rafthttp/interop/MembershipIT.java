@@ -56,7 +56,7 @@ class MembershipIT {
                 awaitRelays(cluster, load, Set.of());
 
                 cluster.remove(leaving);
-                assertThat(leaving.process().endsWithin(ClusterScenarios.TIMEOUT))
+                assertThat(leaving.process().exitsWithin(ClusterScenarios.TIMEOUT))
                         .as("removed member exited")
                         .isTrue();
                 awaitRelays(cluster, load, Set.of());

@@ -104,7 +104,7 @@ final class Puts {
 
     /** Asserts that every acknowledged write is readable. Unacknowledged writes may also be present. */
     static void assertRetained(AcknowledgedWrites written, Client client) {
-        assertThat(written.lostIn(readAll(client)))
+        assertThat(written.missingFrom(readAll(client)))
                 .as("lost or modified keys (%s acknowledged)", written.size())
                 .isEmpty();
     }

@@ -30,7 +30,7 @@ final class RelayedCluster implements MembershipSequence.Cluster, AutoCloseable 
                 .toArray(String[]::new);
         etcd = EtcdCluster.start(EtcdRelease.of(version), form, directory, flags);
         topology = (FollowingTopology) etcd.topology();
-        for (int founder = 1; founder <= MembershipSequence.FOUNDERS; founder++) {
+        for (int founder = 1; founder <= MembershipSequence.INITIAL_MEMBERS; founder++) {
             addresses.put(founder, member(founder).urls());
         }
     }

@@ -122,7 +122,7 @@ class VersionMatrixIT {
     private void replace(EtcdMember member, EtcdRelease release) {
         member.process().process().destroy();
         // etcd may wait indefinitely for client streams to close.
-        if (!member.process().endsWithin(Duration.ofSeconds(10))) {
+        if (!member.process().exitsWithin(Duration.ofSeconds(10))) {
             member.process().kill();
         }
         member.restartWith(release);
@@ -174,7 +174,7 @@ class VersionMatrixIT {
         step("learner addition and promotion through a follower");
 
         cluster.remove(added);
-        assertThat(added.process().endsWithin(TIMEOUT))
+        assertThat(added.process().exitsWithin(TIMEOUT))
                 .as("removed member exited")
                 .isTrue();
         step("member removal");

@@ -88,7 +88,7 @@ class SquidIT {
     static void stopSquid() {
         // Send SIGTERM first so that Squid releases its shared memory.
         squid.process().destroy();
-        if (!squid.endsWithin(Duration.ofSeconds(10))) {
+        if (!squid.exitsWithin(Duration.ofSeconds(10))) {
             squid.kill();
         }
     }

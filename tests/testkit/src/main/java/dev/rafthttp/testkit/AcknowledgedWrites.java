@@ -20,7 +20,7 @@ public final class AcknowledgedWrites {
     }
 
     /** Returns the keys that are missing from {@code stored} or have a different value, in sorted order. */
-    public List<String> lostIn(Map<String, String> stored) {
+    public List<String> missingFrom(Map<String, String> stored) {
         return values.entrySet().stream()
                 .filter(write -> !write.getValue().equals(stored.get(write.getKey())))
                 .map(Map.Entry::getKey)

@@ -90,7 +90,7 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /** Returns whether the process exits within the timeout. */
-    public boolean endsWithin(Duration limit) {
+    public boolean exitsWithin(Duration limit) {
         try {
             return process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -105,7 +105,7 @@ public final class ChildProcess implements AutoCloseable {
      * @throws Command.FailedException on timeout; the message includes the process output
      */
     public int awaitExit(Duration limit) {
-        if (!endsWithin(limit)) {
+        if (!exitsWithin(limit)) {
             throw new Command.FailedException(
                     this + " did not exit within " + limit.toSeconds() + " s; output:\n" + output());
         }

@@ -128,7 +128,7 @@ public final class Command {
             builder.redirectErrorStream(false).redirectOutput(stdout.toFile()).redirectError(stderr.toFile());
             try (ChildProcess child = new ChildProcess(launch(), toString(), stdout)) {
                 child.process().getOutputStream().close();
-                if (!child.endsWithin(timeout)) {
+                if (!child.exitsWithin(timeout)) {
                     throw new FailedException(this + " did not exit within " + timeout.toSeconds() + " s; output:\n"
                             + child.output() + ChildProcess.read(stderr));
                 }

@@ -24,7 +24,7 @@ public final class DialWatch implements AutoCloseable {
     }
 
     /** Returns whether a client has connected since the last call. */
-    public boolean wasDialled() throws IOException {
+    public boolean wasDialed() throws IOException {
         socket.setSoTimeout(1);
         try {
             socket.accept().close();

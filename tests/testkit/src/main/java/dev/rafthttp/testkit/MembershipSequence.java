@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
  */
 public final class MembershipSequence {
     /** The initial cluster size, which is also the minimum except during a replacement. */
-    public static final int FOUNDERS = 3;
+    public static final int INITIAL_MEMBERS = 3;
 
     /** Each member costs up to two processes, and tests run on two cores. */
     private static final int MAX_MEMBERS = 4;
@@ -61,8 +61,8 @@ public final class MembershipSequence {
     private final List<Step> steps = new ArrayList<>();
     private final Map<Integer, Integer> addresses = new TreeMap<>();
     private final Deque<Integer> vacated = new ArrayDeque<>();
-    private int lastMember = FOUNDERS;
-    private int lastAddress = FOUNDERS;
+    private int lastMember = INITIAL_MEMBERS;
+    private int lastAddress = INITIAL_MEMBERS;
     private int stopped = NO_MEMBER;
 
     /**
@@ -76,7 +76,7 @@ public final class MembershipSequence {
     public MembershipSequence(long seed) {
         this.seed = seed;
         random = new SplittableRandom(seed);
-        for (int member = 1; member <= FOUNDERS; member++) {
+        for (int member = 1; member <= INITIAL_MEMBERS; member++) {
             addresses.put(member, member);
         }
         for (int i = 0; i < ROUNDS; i++) {
@@ -193,7 +193,7 @@ public final class MembershipSequence {
     }
 
     private boolean isRemovable(int member) {
-        boolean keepsQuorum = stopped == NO_MEMBER || member == stopped || addresses.size() > FOUNDERS;
+        boolean keepsQuorum = stopped == NO_MEMBER || member == stopped || addresses.size() > INITIAL_MEMBERS;
         return keepsQuorum && member != anchor;
     }
 

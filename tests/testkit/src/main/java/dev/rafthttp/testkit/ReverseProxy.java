@@ -147,7 +147,7 @@ public final class ReverseProxy implements AutoCloseable {
     public void close() {
         // Send SIGTERM first, or Apache httpd leaks semaphores. Other proxies wait for open streams and must be killed.
         process.process().destroy();
-        if (!process.endsWithin(Duration.ofSeconds(1))) {
+        if (!process.exitsWithin(Duration.ofSeconds(1))) {
             process.kill();
         }
     }

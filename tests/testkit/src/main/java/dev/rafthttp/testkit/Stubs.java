@@ -16,7 +16,7 @@ public final class Stubs {
          * @param method the method name
          * @param arguments the arguments, possibly empty
          */
-        Object answer(String method, Object[] arguments) throws Throwable;
+        Object handle(String method, Object[] arguments) throws Throwable;
     }
 
     /** Returns a stub that delegates abstract methods to {@code behavior}. Default methods run unchanged. */
@@ -25,7 +25,7 @@ public final class Stubs {
             if (method.isDefault()) {
                 return InvocationHandler.invokeDefault(proxy, method, arguments);
             }
-            return behavior.answer(method.getName(), arguments == null ? new Object[0] : arguments);
+            return behavior.handle(method.getName(), arguments == null ? new Object[0] : arguments);
         };
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }

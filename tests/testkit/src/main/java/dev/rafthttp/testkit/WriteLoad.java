@@ -42,7 +42,7 @@ public final class WriteLoad implements AutoCloseable {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicLong next = new AtomicLong();
     private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
     private final AtomicLong lastNanos = new AtomicLong(System.nanoTime());
     private final AtomicLong longestGapNanos = new AtomicLong();
     private volatile Duration pause;
@@ -87,7 +87,7 @@ public final class WriteLoad implements AutoCloseable {
         try {
             client.write(number);
         } catch (IOException e) {
-            refused.incrementAndGet();
+            failed.incrementAndGet();
             return false;
         }
         acknowledged.incrementAndGet();
@@ -105,8 +105,8 @@ public final class WriteLoad implements AutoCloseable {
     }
 
     /** Returns the number of writes that were rejected or timed out. */
-    public long refused() {
-        return refused.get();
+    public long failed() {
+        return failed.get();
     }
 
     /** Returns the longest interval without an acknowledged write. */

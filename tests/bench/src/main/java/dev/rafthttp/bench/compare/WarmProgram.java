@@ -80,7 +80,7 @@ public final class WarmProgram implements AutoCloseable {
     public void close() throws IOException {
         try (process) {
             input.close();
-            process.endsWithin(EXIT_TIMEOUT);
+            process.exitsWithin(EXIT_TIMEOUT);
         }
     }
 }

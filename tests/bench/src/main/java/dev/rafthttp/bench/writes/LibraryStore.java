@@ -78,7 +78,7 @@ final class LibraryStore implements Store {
         try (directory;
                 process) {
             input.close();
-            process.endsWithin(EXIT_TIMEOUT);
+            process.exitsWithin(EXIT_TIMEOUT);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -41,11 +41,11 @@ record TimedWrites(Histogram latencies, long failed, long nanos) {
         }
         long nanos = System.nanoTime() - start;
         if (load.acknowledged() == 0) {
-            throw new IllegalStateException("all " + load.refused() + " writes failed");
+            throw new IllegalStateException("all " + load.failed() + " writes failed");
         }
         Histogram all = new Histogram(DIGITS);
         histograms.forEach(all::add);
-        return new TimedWrites(all, load.refused(), nanos);
+        return new TimedWrites(all, load.failed(), nanos);
     }
 
     /** Divides a total by the number of acknowledged writes. */

@@ -87,7 +87,7 @@ public final class Subject implements AutoCloseable {
         ChildProcess started = Command.of(fixture.command(data)).start(directory.resolve("run-" + runs + ".log"));
         long end = System.nanoTime() + START_TIMEOUT.toNanos();
         while (!isResponding()) {
-            if (started.endsWithin(Duration.ofMillis(50)) || System.nanoTime() > end) {
+            if (started.exitsWithin(Duration.ofMillis(50)) || System.nanoTime() > end) {
                 String output = ProcessOutput.lastLines(started);
                 started.close();
                 throw new IOException("implementation did not start: " + started + "\n" + output);
@@ -100,7 +100,7 @@ public final class Subject implements AutoCloseable {
     private void stop() {
         try (ChildProcess stopped = run) {
             stopped.process().destroy();
-            stopped.endsWithin(Duration.ofSeconds(5));
+            stopped.exitsWithin(Duration.ofSeconds(5));
         }
     }
 
@@ -138,7 +138,7 @@ public final class Subject implements AutoCloseable {
         if (run.isAlive() && isResponding()) {
             return Optional.empty();
         }
-        String end = run.endsWithin(limit(TIMEOUT))
+        String end = run.exitsWithin(limit(TIMEOUT))
                 ? "process exited" + ProcessOutput.reason(run).map(": "::concat).orElse("")
                 : "process stopped responding";
         raft.close();

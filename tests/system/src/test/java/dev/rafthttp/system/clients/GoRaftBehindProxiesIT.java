@@ -65,7 +65,7 @@ class GoRaftBehindProxiesIT {
         }
         System.out.printf(
                 "%d writes acknowledged and verified, %d rejected, longest gap %d ms%n",
-                load.acknowledged(), load.refused(), load.longestGap().toMillis());
+                load.acknowledged(), load.failed(), load.longestGap().toMillis());
     }
 
     private void startMembers() throws Exception {

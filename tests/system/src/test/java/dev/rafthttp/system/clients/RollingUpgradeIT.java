@@ -110,8 +110,8 @@ class RollingUpgradeIT {
                 baseline.getFileName(),
                 writes.size(),
                 GROUPS,
-                writes.lostIn(stored).size());
-        assertThat(writes.lostIn(stored)).isEmpty();
+                writes.missingFrom(stored).size());
+        assertThat(writes.missingFrom(stored)).isEmpty();
     }
 
     private void upgrade(RaftMember member, RaftMember snapshotSender, Path newNode, WriteLoad load)

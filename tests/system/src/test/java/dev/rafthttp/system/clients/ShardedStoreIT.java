@@ -124,7 +124,7 @@ class ShardedStoreIT {
             load.awaitMore(WRITES_PER_PHASE, RaftMember.TIMEOUT);
             long led = count(victim, "leading");
             victim.close();
-            int written = Math.toIntExact(load.acknowledged() + load.refused());
+            int written = Math.toIntExact(load.acknowledged() + load.failed());
             long killed = System.nanoTime();
             eventually("leaders among the survivors")
                     .until(() -> survivors.stream()
@@ -153,8 +153,8 @@ class ShardedStoreIT {
                 .get(0);
         System.out.printf(
                 "%d acknowledged writes, %d lost; 3 equal replicas; %d snapshots installed by the restarted member%n",
-                writes.size(), writes.lostIn(stored).size(), count(victim, "snapshots"));
-        assertThat(writes.lostIn(stored)).isEmpty();
+                writes.size(), writes.missingFrom(stored).size(), count(victim, "snapshots"));
+        assertThat(writes.missingFrom(stored)).isEmpty();
         assertThat(count(victim, "snapshots")).isPositive();
         for (RaftMember member : members) {
             JsonObject safety = member.sidecarJson("/v1/safety");

@@ -82,7 +82,7 @@ class SidecarSequencesIT {
         private final Set<String> written = new HashSet<>();
 
         void bootstrap() {
-            for (int member = 1; member <= MembershipSequence.FOUNDERS; member++) {
+            for (int member = 1; member <= MembershipSequence.INITIAL_MEMBERS; member++) {
                 create(member, member);
             }
             members.keySet().forEach(this::start);
@@ -139,7 +139,8 @@ class SidecarSequencesIT {
                             .collect(Collectors.joining(",")));
             members.get(member).startSidecar();
             try {
-                members.get(member).startNode(program(), all, "--join=" + (member > MembershipSequence.FOUNDERS));
+                members.get(member)
+                        .startNode(program(), all, "--join=" + (member > MembershipSequence.INITIAL_MEMBERS));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

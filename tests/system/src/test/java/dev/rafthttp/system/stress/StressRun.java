@@ -192,7 +192,7 @@ final class StressRun {
 
     private String describeFailure(Throwable cause) {
         // A connection error can precede the exit that explains it.
-        String exit = subject.process.endsWithin(Duration.ofSeconds(1))
+        String exit = subject.process.exitsWithin(Duration.ofSeconds(1))
                 ? "the process exited with status " + subject.process.process().exitValue() + "; "
                 : "";
         return "%s%s%nRepeat with -Dit.tags=stress -Dstress.seeds=1 %s%n%s%nEnd of the log:%n%s"
