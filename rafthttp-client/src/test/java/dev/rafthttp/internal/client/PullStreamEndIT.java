@@ -90,7 +90,9 @@ class PullStreamEndIT {
         peer.awaitResponse(lane);
 
         await().until(silent::isClosed);
-        assertThat(outages.warnings()).isNotEmpty().allMatch(line -> line.matches(".*peer b2.*(no data|silent) for.*"));
+        await().untilAsserted(() -> assertThat(outages.warnings())
+                .isNotEmpty()
+                .allMatch(line -> line.matches(".*peer b2.*(no data|silent) for.*")));
     }
 
     @Test

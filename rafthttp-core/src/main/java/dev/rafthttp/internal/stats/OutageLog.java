@@ -5,9 +5,9 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.StreamType;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.relay.RefusalResponse;
-import dev.rafthttp.internal.util.Clock;
 import dev.rafthttp.internal.util.Failures;
 import dev.rafthttp.internal.util.LogLimiter;
+import dev.rafthttp.internal.util.Scheduler;
 import java.security.GeneralSecurityException;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -33,9 +33,14 @@ final class OutageLog {
     /** Distinct rejections logged per outage. A peer may word every response differently. */
     private static final int MAX_REJECTIONS = 4;
 
+    /** Delays the warning about a lost stream. A sidecar that is stopping closes its inbound streams just before it shuts down. */
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private enum State {
         STARTING,
         CONNECTED,
+        /** A stream was lost, and the warning is waiting for the grace period. */
+        LOST,
         SHUT_DOWN,
         UNREACHABLE,
         /** Unreachable, but the rate limit has suppressed the warning so far. */
@@ -43,7 +48,7 @@ final class OutageLog {
     }
 
     private final MemberId peer;
-    private final Clock clock;
+    private final Scheduler clock;
     private final Level warn;
     private final Level info;
     private final LogLimiter limiter;
@@ -54,10 +59,12 @@ final class OutageLog {
     private final Set<String> rejections = new HashSet<>();
     private boolean isShutdownExpected;
     private long startNanos;
+    private String lossWarning = "";
+    private Scheduler.Cancellable graceTimer = Scheduler.Cancellable.NONE;
     private volatile State state = State.STARTING;
 
     /** @param level WARN, or DEBUG if the application logs outages itself */
-    OutageLog(MemberId peer, Clock clock, Level level) {
+    OutageLog(MemberId peer, Scheduler clock, Level level) {
         this.peer = peer;
         this.clock = clock;
         this.warn = level;
@@ -76,13 +83,28 @@ final class OutageLog {
 
     /** A peer that has closed its stream gracefully either opens another one or is shutting down. */
     synchronized void expectShutdown(boolean isExpected) {
+        if (isShutdownExpected && !isExpected) {
+            // The peer has restarted within the grace period.
+            endGrace();
+        }
         isShutdownExpected = isExpected;
     }
 
     synchronized void streamLost(StreamType type, Throwable cause) {
         failedStreams.add(type);
         String reason = Failures.brief(Objects.requireNonNullElse(cause.getCause(), cause));
-        failed("lost connection to peer " + peer + ": " + reason + "; reconnecting");
+        if (!isOngoing()) {
+            lossWarning = "lost connection to peer " + peer + ": " + reason + "; reconnecting";
+            enter(State.LOST);
+            graceTimer = clock.schedule(this::endGrace, GRACE_NANOS);
+        }
+    }
+
+    private synchronized void endGrace() {
+        if (state == State.LOST) {
+            graceTimer.cancel();
+            begin(lossWarning);
+        }
     }
 
     /** A rejection is also logged during an outage, because it shows a peer that is running but misconfigured. */
@@ -116,9 +138,12 @@ final class OutageLog {
 
     /** Starts an outage, unless one is ongoing. */
     synchronized void failed(String line) {
-        if (state == State.UNREACHABLE || state == State.SHUT_DOWN) {
-            return;
+        if (!isOngoing() || state == State.UNLOGGED) {
+            begin(line);
         }
+    }
+
+    private void begin(String line) {
         if (isShutdownExpected) {
             enter(State.SHUT_DOWN);
             LOG.atLevel(info).log("peer {} has shut down", peer);
@@ -153,6 +178,7 @@ final class OutageLog {
         if (state == State.CONNECTED || !failedStreams.isEmpty()) {
             return;
         }
+        endGrace();
         long messages = dropped.sumThenReset();
         if (state == State.STARTING) {
             LOG.atLevel(info).log("connected to peer {}", peer);

@@ -103,7 +103,20 @@ class OutageLoggingTest {
         assertThat(log.texts()).hasSize(3).contains("peer 2 has shut down");
 
         lose(streams);
+        bench.pass(1_000);
         assertThat(log.warnings()).as("a later crash").hasSize(1);
+    }
+
+    @Test
+    void shouldNotWarnWhenShutdownFollowsLostStreams() {
+        lose(connect());
+        failDials(REFUSED);
+        bench.pass(500);
+
+        closeInboundGracefully();
+        stayAway(5);
+
+        assertThat(log.texts()).containsExactly("connected to peer 2", "peer 2 has shut down");
     }
 
     @Test
@@ -113,6 +126,7 @@ class OutageLoggingTest {
         bench.accept(StreamType.MESSAGE);
 
         lose(streams);
+        bench.pass(1_000);
 
         assertThat(log.warnings()).hasSize(1);
     }
