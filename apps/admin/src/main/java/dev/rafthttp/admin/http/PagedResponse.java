@@ -42,11 +42,10 @@ public final class PagedResponse extends IteratingCallback {
 
     // Confined to the writing thread.
     private boolean started;
-    private boolean ended;
 
     /** Supplies the response content. */
     public interface Pages {
-        /** Returns the content added since the last call, or an empty array. */
+        /** Returns content that has not been returned yet, or an empty array. Signals if it leaves some for later. */
         byte[] next();
     }
 
@@ -104,7 +103,7 @@ public final class PagedResponse extends IteratingCallback {
         iterate();
     }
 
-    /** Completes the response after the current page. */
+    /** Completes the response after the content that has been added. */
     public void end() {
         closed = true;
         executor.execute(this::iterate);
@@ -123,9 +122,7 @@ public final class PagedResponse extends IteratingCallback {
             response.write(false, BufferUtil.EMPTY_BUFFER, this);
             return Action.SCHEDULED;
         }
-        if (ended) {
-            return Action.SUCCEEDED;
-        }
+
         if (!isTurn && !closed) {
             // Yield so that one reader cannot monopolize the page executor. New content has already triggered a signal.
             return Action.IDLE;
@@ -133,10 +130,10 @@ public final class PagedResponse extends IteratingCallback {
         isTurn = false;
         signaled.set(false);
         // Read the flag before fetching the page, so that content added before end() is still written.
-        ended = closed;
+        boolean isLast = closed;
         byte[] page = pages.next();
         if (page.length == 0) {
-            return ended ? Action.SUCCEEDED : Action.IDLE;
+            return isLast ? Action.SUCCEEDED : Action.IDLE;
         }
         response.write(false, ByteBuffer.wrap(page), this);
         return Action.SCHEDULED;

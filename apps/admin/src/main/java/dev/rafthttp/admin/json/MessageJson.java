@@ -47,11 +47,16 @@ public final class MessageJson {
 
     /** Writes the fields of a line of the tap or of a trace: in a group {@code group}, {@code from} and {@code to}; then {@code message}. */
     public static String fields(RoutedMessage routed) {
+        return appendFields(routed, new MessageJsonEncoder()).remainingText();
+    }
+
+    /** Appends the same {@link #fields} to an encoder, and returns it. */
+    public static MessageJsonEncoder appendFields(RoutedMessage routed, MessageJsonEncoder encoder) {
         String route = routed.isInGroup()
                 ? "\"group\":\"" + Long.toUnsignedString(routed.group()) + "\",\"from\":\""
                         + Long.toHexString(routed.from()) + "\",\"to\":\"" + Long.toHexString(routed.to()) + "\","
                 : "";
-        return route + "\"message\":" + print(routed.message());
+        return encoder.text(route + "\"message\":{").fields(routed.message()).text("}");
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.rafthttp.admin.http.Json;
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.MessageJson;
 import dev.rafthttp.admin.json.RoutedMessage;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
 import java.util.Optional;
 import java.util.Set;
@@ -93,7 +94,7 @@ public final class Tap {
         if (!Json.startStream(request, response, callback, json ? MessageJson.CONTENT_TYPE : TEXT + UTF_8)) {
             return;
         }
-        TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT);
+        TapQueue queue = new TapQueue(filter, json ? TapLine.JSON : TapLine.TEXT, MemoryBudget.ofProcess());
         PagedResponse paged = new PagedResponse(
                 request, response, callback, queue, pageExecutor(request.getComponents()), completed -> remove(queue));
         queue.reader(paged);
@@ -107,6 +108,7 @@ public final class Tap {
     }
 
     private synchronized void remove(TapQueue queue) {
+        queue.close();
         queues.remove(queue);
         hasReaders = !queues.isEmpty();
     }

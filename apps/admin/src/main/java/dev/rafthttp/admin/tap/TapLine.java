@@ -2,17 +2,27 @@ package dev.rafthttp.admin.tap;
 
 import com.google.gson.JsonObject;
 import dev.rafthttp.admin.json.MessageJson;
+import dev.rafthttp.admin.json.MessageJsonEncoder;
 import dev.rafthttp.admin.json.MessageText;
 import dev.rafthttp.admin.json.RoutedMessage;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /** The tap's output formats. */
 enum TapLine {
     /** Column-aligned text. */
     TEXT {
         @Override
-        String of(Instant time, RoutedMessage routed) {
-            return time + "  " + MessageText.line(routed, routed.message().getSerializedSize());
+        Pieces of(Instant time, RoutedMessage routed) {
+            String text =
+                    time + "  " + MessageText.line(routed, routed.message().getSerializedSize()) + "\n";
+            Queue<ByteBuffer> line = new ArrayDeque<>(List.of(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8))));
+            return line::poll;
         }
 
         @Override
@@ -23,9 +33,11 @@ enum TapLine {
     /** One JSON object per line, containing the entire message. */
     JSON {
         @Override
-        String of(Instant time, RoutedMessage routed) {
-            return "{\"time\":\"" + time + "\",\"bytes\":" + routed.message().getSerializedSize() + ","
-                    + MessageJson.fields(routed) + "}";
+        Pieces of(Instant time, RoutedMessage routed) {
+            MessageJsonEncoder line = new MessageJsonEncoder()
+                    .text("{\"time\":\"" + time + "\",\"bytes\":"
+                            + routed.message().getSerializedSize() + ",");
+            return MessageJson.appendFields(routed, line).text("}\n")::next;
         }
 
         @Override
@@ -36,7 +48,13 @@ enum TapLine {
         }
     };
 
-    abstract String of(Instant time, RoutedMessage routed);
+    /** A line that is encoded on demand. */
+    interface Pieces {
+        /** Returns the next piece in a heap buffer, or null after the last. */
+        @Nullable ByteBuffer next();
+    }
+
+    abstract Pieces of(Instant time, RoutedMessage routed);
 
     abstract String missed(long messages);
 }

@@ -3,27 +3,35 @@ package dev.rafthttp.admin.tap;
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.RoutedMessage;
 import dev.rafthttp.internal.codec.MessageSize;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The message queue for one tap reader, bounded by count and by size. Messages that do not fit are counted and dropped.
- * Any thread may add messages; the thread that writes the response drains them.
+ * The message queue for one tap reader. Messages are charged to the memory budget until they are encoded, and those
+ * that do not fit are counted and dropped. Any thread may add messages; the thread that writes the response drains them.
  */
-final class TapQueue implements PagedResponse.Pages {
+final class TapQueue implements PagedResponse.Pages, MemoryBudget.Reclaimable {
     /** About 10 ms of traffic at full speed, which is enough to show the order of events. */
-    static final int MAX_MESSAGES = 4096;
+    private static final int MAX_MESSAGES = 4096;
 
-    static final long MAX_BYTES = 4L << 20;
+    /** A page is not charged, so a longer line is split across pages. */
+    static final int PAGE_BYTES = 128 << 10;
 
     private final TapFilter filter;
-    private final TapLine line;
+    private final TapLine format;
+    private final MemoryBudget budget;
+
+    // Guarded by this, which is not held while a line is encoded.
     private final ArrayDeque<QueuedMessage> queue = new ArrayDeque<>();
-    private long bytes;
+    private long queuedBytes;
+    private TapLine.@Nullable Pieces line;
+    private long lineBytes;
+    private boolean isEnded;
 
     /** Messages dropped since the last enqueued message. */
     private long missed;
@@ -31,11 +39,14 @@ final class TapQueue implements PagedResponse.Pages {
     private volatile @Nullable PagedResponse reader;
 
     /** A queued message and the number of messages dropped immediately before it. */
-    private record QueuedMessage(Instant time, RoutedMessage message, long missedBefore) {}
+    private record QueuedMessage(Instant time, RoutedMessage message, long bytes, long missedBefore) {}
 
-    TapQueue(TapFilter filter, TapLine line) {
+    /** Registers with the budget until {@link #close}. */
+    TapQueue(TapFilter filter, TapLine format, MemoryBudget budget) {
         this.filter = filter;
-        this.line = line;
+        this.format = format;
+        this.budget = budget;
+        budget.register(this);
     }
 
     /** Sets the response to signal when messages are added. */
@@ -43,22 +54,29 @@ final class TapQueue implements PagedResponse.Pages {
         reader = response;
     }
 
-    /** Enqueues a message if it matches the filter. */
+    /** Enqueues a message if it matches the filter. Uses only free memory, so that no Raft message is dropped for it. */
     void add(RoutedMessage message) {
         if (!filter.matches(message)) {
             return;
         }
-        int size = MessageSize.of(message.message());
+        long bytes = MessageSize.heapBytes(message.message());
         synchronized (this) {
-            if (queue.size() >= MAX_MESSAGES || (bytes + size > MAX_BYTES && !queue.isEmpty())) {
-                // No signal needed: the queued messages have already triggered the page that reports this drop.
-                missed++;
+            if (isEnded) {
                 return;
             }
-            queue.add(new QueuedMessage(Instant.now(), message, missed));
-            missed = 0;
-            bytes += size;
+            if (queue.size() >= MAX_MESSAGES || budget.usedBytes() + bytes > budget.maxBytes()) {
+                missed++;
+            } else {
+                queue.add(new QueuedMessage(Instant.now(), message, bytes, missed));
+                missed = 0;
+                queuedBytes += bytes;
+                budget.charge(bytes);
+            }
         }
+        signal();
+    }
+
+    private void signal() {
         PagedResponse response = reader;
         if (response != null) {
             response.signal();
@@ -67,34 +85,94 @@ final class TapQueue implements PagedResponse.Pages {
 
     @Override
     public byte[] next() {
-        List<QueuedMessage> page;
-        long missedSince;
-        synchronized (this) {
-            page = new ArrayList<>(queue);
-            queue.clear();
-            bytes = 0;
-            missedSince = missed;
+        ByteArrayOutputStream page = new ByteArrayOutputStream();
+        for (TapLine.Pieces current = currentLine(page); current != null; current = currentLine(page)) {
+            ByteBuffer piece = current.next();
+            if (piece == null) {
+                releaseLine();
+            } else {
+                page.write(piece.array(), piece.position(), piece.remaining());
+            }
+            if (page.size() >= PAGE_BYTES) {
+                signal();
+                break;
+            }
+        }
+        return page.toByteArray();
+    }
+
+    /** Returns the unfinished line, or starts the next one after reporting the drops before it. Null if there is none. */
+    private synchronized TapLine.@Nullable Pieces currentLine(ByteArrayOutputStream page) {
+        if (line != null) {
+            return line;
+        }
+        QueuedMessage next = queue.poll();
+        if (next == null) {
+            writeMissed(page, missed);
             missed = 0;
+            return null;
         }
-        StringBuilder lines = new StringBuilder();
-        for (QueuedMessage each : page) {
-            appendMissed(lines, each.missedBefore());
-            lines.append(line.of(each.time(), each.message())).append('\n');
-        }
-        appendMissed(lines, missedSince);
-        return lines.toString().getBytes(StandardCharsets.UTF_8);
+        writeMissed(page, next.missedBefore());
+        queuedBytes -= next.bytes();
+        lineBytes = next.bytes();
+        line = format.of(next.time(), next.message());
+        return line;
     }
 
-    private void appendMissed(StringBuilder lines, long messages) {
+    private void writeMissed(ByteArrayOutputStream page, long messages) {
         if (messages > 0) {
-            lines.append(line.missed(messages)).append('\n');
+            page.writeBytes((format.missed(messages) + "\n").getBytes(StandardCharsets.UTF_8));
         }
     }
 
+    private synchronized void releaseLine() {
+        budget.release(lineBytes);
+        lineBytes = 0;
+        line = null;
+    }
+
+    /** Always reports a stall, so that the tap loses messages before any healthy peer does. */
+    @Override
+    public synchronized MemoryBudget.Usage usage() {
+        return new MemoryBudget.Usage(queuedBytes, lineBytes, true);
+    }
+
+    @Override
+    public synchronized void dropQueued(long bytes) {
+        long dropped = 0;
+        while (dropped < bytes && !queue.isEmpty()) {
+            QueuedMessage newest = queue.removeLast();
+            dropped += newest.bytes();
+            missed += newest.missedBefore() + 1;
+        }
+        queuedBytes -= dropped;
+        budget.release(dropped);
+    }
+
+    /** Ends the response within its current line. */
+    @Override
+    public void abortWrites() {
+        close();
+        end();
+    }
+
+    /** Ends the response after the queued messages. */
     void end() {
+        synchronized (this) {
+            isEnded = true;
+        }
         PagedResponse response = reader;
         if (response != null) {
             response.end();
         }
+    }
+
+    /** Discards everything, and releases its memory. */
+    synchronized void close() {
+        isEnded = true;
+        dropQueued(Long.MAX_VALUE);
+        releaseLine();
+        missed = 0;
+        budget.unregister(this);
     }
 }
