@@ -4,9 +4,12 @@ import static java.util.stream.Collectors.joining;
 
 import dev.rafthttp.ClusterId;
 import dev.rafthttp.Dialect;
+import dev.rafthttp.Direction;
 import dev.rafthttp.MemberId;
+import dev.rafthttp.StreamType;
 import dev.rafthttp.fixture.TestCa;
 import dev.rafthttp.spi.FileSnapshotStore;
+import dev.rafthttp.system.stress.LibraryMember.ClosedStream;
 import dev.rafthttp.system.stress.Scenario.Stall;
 import dev.rafthttp.system.stress.Scenario.Topology;
 import dev.rafthttp.testkit.FreeUrls;
@@ -48,6 +51,8 @@ final class Cluster implements AutoCloseable {
 
     /** The hub, and then the peers. */
     private final List<Member> members = new ArrayList<>();
+
+    private volatile boolean hasStalled;
 
     /** Starts the process under test. */
     Cluster(Scenario scenario, Path home, Path directory) {
@@ -157,10 +162,6 @@ final class Cluster implements AutoCloseable {
         return builder;
     }
 
-    List<Member> members() {
-        return members;
-    }
-
     /** The links from the hub. The first one leads to a peer that never stalls. */
     List<Link> outbound() {
         return members.stream()
@@ -187,13 +188,31 @@ final class Cluster implements AutoCloseable {
         return members.stream().allMatch(member -> !(member instanceof LibraryMember library) || library.isConnected());
     }
 
-    /** Describes the first closed streams of peers that do not freeze. A relay closes both halves of a stream. */
-    List<String> closedStreams() {
-        return inbound().stream()
-                .filter(Link::canSend)
-                .flatMap(link -> ((LibraryMember) link.from()).closedStreams(hubAddress.id()).stream())
+    void beginStalls() {
+        hasStalled = true;
+        members.forEach(Member::beginStall);
+    }
+
+    void endStalls() {
+        members.forEach(Member::endStall);
+    }
+
+    /** Returns the first streams that should not have closed, as the peers see them. A relay closes both halves. */
+    List<ClosedStream> unexpectedlyClosedStreams() {
+        return members.stream()
+                .skip(1)
+                .flatMap(peer -> ((LibraryMember) peer)
+                        .closedStreams(hubAddress.id()).stream()
+                                .filter(stream -> !(hasStalled && mayClose(peer, stream))))
                 .limit(4)
                 .toList();
+    }
+
+    /** The process may reset a stream whose receiver has stopped reading, to reclaim the message being written. */
+    private boolean mayClose(Member peer, ClosedStream stream) {
+        Member receiver = stream.direction() == Direction.INBOUND ? peer : members.get(0);
+        return peer.stall == Stall.FREEZE
+                || (receiver.stall == Stall.BACKPRESSURE && stream.type() == StreamType.MSGAPP);
     }
 
     @Override

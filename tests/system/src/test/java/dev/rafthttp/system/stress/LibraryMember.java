@@ -32,6 +32,8 @@ final class LibraryMember extends Member {
     /** A message stream and a msgapp stream in each direction. */
     private static final int STREAMS_PER_PEER = 4;
 
+    record ClosedStream(MemberId member, StreamType type, Direction direction, String cause) {}
+
     private final JettyRaftTransport transport;
     private final Map<MemberId, Streams> peers = new ConcurrentHashMap<>();
     private volatile CompletableFuture<Void> stallEnd = CompletableFuture.completedFuture(null);
@@ -94,8 +96,8 @@ final class LibraryMember extends Member {
         return peers.values().stream().allMatch(streams -> streams.open.get() == STREAMS_PER_PEER);
     }
 
-    /** Describes each stream that has closed since all of them were first open. */
-    List<String> closedStreams(MemberId peer) {
+    /** Returns the streams that have closed since all of them were first open. */
+    List<ClosedStream> closedStreams(MemberId peer) {
         return List.copyOf(streams(peer).closed);
     }
 
@@ -111,7 +113,7 @@ final class LibraryMember extends Member {
 
     private final class Streams implements PeerListener {
         private final AtomicInteger open = new AtomicInteger();
-        private final Queue<String> closed = new ConcurrentLinkedQueue<>();
+        private final Queue<ClosedStream> closed = new ConcurrentLinkedQueue<>();
         private volatile boolean wasConnected;
         private volatile Supplier<PeerStatus> status = () -> {
             throw new IllegalStateException("peer not started");
@@ -133,7 +135,7 @@ final class LibraryMember extends Member {
         public void streamClosed(StreamType type, Direction direction, Throwable cause) {
             open.decrementAndGet();
             if (wasConnected) {
-                closed.add(direction + " " + type + " stream of member " + id + ": " + cause.getMessage());
+                closed.add(new ClosedStream(id, type, direction, String.valueOf(cause.getMessage())));
             }
         }
 

@@ -82,7 +82,8 @@ final class StressRun {
                 checkSizeLimit(cluster.outbound().get(0), workload);
                 checkSizeLimit(cluster.inbound().get(0), workload);
 
-                cluster.members().forEach(Member::beginStall);
+                checkInvariants();
+                cluster.beginStalls();
                 saturate(flood);
                 checkProgress(cluster.links().stream().filter(Link::isHealthy).toList(), workload);
                 heartbeats.stop();
@@ -91,7 +92,7 @@ final class StressRun {
             }
             step("ending the stalls");
             flood.stop();
-            cluster.members().forEach(Member::endStall);
+            cluster.endStalls();
             await("the end of the flood").until(flood::isDrained);
         }
         checkProgress(cluster.links(), workload);
@@ -179,7 +180,7 @@ final class StressRun {
 
     private void checkInvariants() {
         assertThat(subject.process.isAlive()).withFailMessage("it must survive").isTrue();
-        assertThat(cluster.closedStreams()).as("closed streams").isEmpty();
+        assertThat(cluster.unexpectedlyClosedStreams()).as("closed streams").isEmpty();
     }
 
     private void step(String description) {
