@@ -5,6 +5,7 @@ import dev.rafthttp.internal.client.connector.ClientTls;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest;
@@ -60,6 +61,7 @@ final class PeerHttpClient {
         Duration connectTimeout = config.timers().dialTimeout().multipliedBy(CONNECT_TIMEOUTS);
         ClientConnector connector = transport.getClientConnector();
         connector.setSelectors(1);
+        connector.setByteBufferPool(SharedBufferPool.INSTANCE);
         connector.setExecutor(executor);
         connector.setConnectTimeout(connectTimeout);
         Duration idle = idleTimeout(config.timers().probeInterval());

@@ -38,8 +38,11 @@ public final class MemoryBudget {
     /** etcd's limit for a message. */
     private static final int MAX_MESSAGE_BYTES = 512 << 20;
 
-    /** Limits the peers, whose connections and small buffers are not charged. A stalled peer needs about 200 KiB. */
+    /** Limits the peers, whose connections and small buffers are not charged: up to 350 KiB, in half of the heap. */
     private static final long HEAP_BYTES_PER_PEER = 768 << 10;
+
+    /** Likewise for the servers, the classes and the metrics, which need about 10 MiB. */
+    private static final long BASE_HEAP_BYTES = 24 << 20;
 
     private final long maxBytes;
     private final AtomicLong usedBytes = new AtomicLong();
@@ -47,6 +50,8 @@ public final class MemoryBudget {
     private final List<Reclaimable> consumers = new CopyOnWriteArrayList<>();
     private final Pressure pressure = new Pressure();
     private final Quota requests;
+    private final Quota snapshots;
+    private final CompressionContexts compressionContexts;
 
     /** Separate, so that a stream with heartbeats never waits for entries that Raft has not accepted yet. */
     private final DecoderMemory msgAppStreams;
@@ -79,6 +84,8 @@ public final class MemoryBudget {
     public MemoryBudget(long maxBytes) {
         this.maxBytes = maxBytes;
         this.requests = Quota.forRequests(this);
+        this.snapshots = Quota.forSnapshots(this);
+        this.compressionContexts = new CompressionContexts(maxBytes);
         this.msgAppStreams = new DecoderMemory(this);
         this.messageStreams = new DecoderMemory(this);
     }
@@ -138,6 +145,16 @@ public final class MemoryBudget {
         return requests;
     }
 
+    /** Returns the quota for the messages of snapshots that are being sent with separate data. */
+    public Quota snapshots() {
+        return snapshots;
+    }
+
+    /** Returns the limit for native compression state, which may be as large again as this budget. */
+    public CompressionContexts compressionContexts() {
+        return compressionContexts;
+    }
+
     /** Returns the memory for decoding the streams of one type. */
     public DecoderMemory streams(StreamType type) {
         return type == StreamType.MSGAPP ? msgAppStreams : messageStreams;
@@ -155,9 +172,10 @@ public final class MemoryBudget {
      */
     public void checkPeerLimit(int additionalPeers) {
         long total = (long) peers.get() + additionalPeers;
-        if (total * HEAP_BYTES_PER_PEER > HEAP_BYTES) {
+        long needed = BASE_HEAP_BYTES + total * HEAP_BYTES_PER_PEER;
+        if (needed > HEAP_BYTES) {
             throw new IllegalStateException("too many peers for a heap of " + LogText.size(HEAP_BYTES) + ": " + total
-                    + " peers need " + LogText.size(total * HEAP_BYTES_PER_PEER) + "; increase -Xmx");
+                    + " peers need " + LogText.size(needed) + "; increase -Xmx");
         }
     }
 

@@ -18,8 +18,8 @@ public final class Quota {
     /** The part of each request that is not charged, and the unit in which more is charged. */
     public static final int FREE_BYTES = 64 << 10;
 
-    /** Enough for a heartbeat or a vote. Smaller, because unauthenticated clients can open thousands of requests. */
-    private static final int UNAUTHENTICATED_FREE_BYTES = 4 << 10;
+    /** Enough for a heartbeat or a vote. For quotas with thousands of concurrent charges. */
+    private static final int SMALL_FREE_BYTES = 4 << 10;
 
     private final MemoryBudget budget;
     private final @Nullable Quota parent;
@@ -52,6 +52,11 @@ public final class Quota {
         return new Quota(budget, "requests", perSender / 2 * 3);
     }
 
+    /** Sized for the largest message and its encoded copy. Thousands of snapshots can be queued, so little is free. */
+    static Quota forSnapshots(MemoryBudget budget) {
+        return new Quota(budget, null, "outgoing snapshots", budget.maxBytes() / 2 + FREE_BYTES, SMALL_FREE_BYTES);
+    }
+
     /**
      * Returns the quota of one sender, which is two thirds of this one.
      *
@@ -65,7 +70,7 @@ public final class Quota {
                         this,
                         member.map(id -> "requests from peer " + id).orElse("unauthenticated requests"),
                         maxBytes / 3 * 2,
-                        member.isPresent() ? FREE_BYTES : UNAUTHENTICATED_FREE_BYTES));
+                        member.isPresent() ? FREE_BYTES : SMALL_FREE_BYTES));
     }
 
     /** Discards the quotas of a removed member. Open charges stay valid. */

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.Reopening;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.protocol.Refusal;
 import dev.rafthttp.internal.util.Mailbox;
 import dev.rafthttp.internal.util.Scheduler;
@@ -39,6 +40,9 @@ public final class BatchReceiver {
     /** How many bytes of the stream have arrived. */
     private long offset;
 
+    private final MemoryBudget memory;
+
+    /** Charged to the budget. */
     private ByteBuffer unread = NO_BYTES;
 
     /** Whether the receiver has stopped, and has not been offered the rest since. */
@@ -50,6 +54,7 @@ public final class BatchReceiver {
 
     BatchReceiver(PeerEnvironment environment, Extensions extensions, Function<InboundStream, StreamReceiver> accept) {
         this.extensions = extensions;
+        this.memory = environment.memory();
 
         this.scheduler = environment.scheduler();
         this.holdNanos = environment.config().timers().ackIdleInterval().toNanos();
@@ -96,7 +101,7 @@ public final class BatchReceiver {
         } else {
             waiting = responder;
             if (end > offset) {
-                unread = batch.body().position(batch.body().limit() - (int) (end - offset));
+                setUnread(batch.body().position(batch.body().limit() - (int) (end - offset)));
                 offset = end;
                 read();
             } else if (isLast) {
@@ -104,6 +109,11 @@ public final class BatchReceiver {
             }
             respondWhenConsumed();
         }
+    }
+
+    private void setUnread(ByteBuffer bytes) {
+        memory.charge((long) bytes.capacity() - unread.capacity());
+        unread = bytes;
     }
 
     private void readIfPaused() {
@@ -119,7 +129,7 @@ public final class BatchReceiver {
         try {
             paused = !receiver.receive(unread);
             if (!paused) {
-                unread = NO_BYTES;
+                setUnread(NO_BYTES);
             }
         } catch (RuntimeException | Error e) {
             fail(e);
@@ -169,7 +179,7 @@ public final class BatchReceiver {
         }
         closeCause = cause;
         paused = false;
-        unread = NO_BYTES;
+        setUnread(NO_BYTES);
         Responder responder = takeWaiting();
         if (responder != null) {
             responder.refuse(Refusal.UNKNOWN_STREAM, "it has been closed: " + cause.getMessage());

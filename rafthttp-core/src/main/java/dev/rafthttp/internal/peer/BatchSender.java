@@ -90,7 +90,7 @@ public final class BatchSender implements DialledStream, StreamSink {
     private Extensions extensions = Extensions.NONE;
     private long offset;
     private int batchBytes = FIRST_BYTES;
-    private int maxBatchBytes = Protocol.MAX_BATCH_BYTES;
+    private int maxBatchBytes;
     private long quickestNanos = Long.MAX_VALUE;
     private int retries;
     private boolean backpressure;
@@ -108,6 +108,10 @@ public final class BatchSender implements DialledStream, StreamSink {
     public BatchSender(
             PeerEnvironment environment, Peer peer, StreamType type, Transport transport, Listener listener) {
         this.scheduler = environment.scheduler();
+        // A stream holds up to three batches, which are not charged. All of them together stay below a fifth of the
+        // budget.
+        long share = environment.memory().maxBytes() / 16 / environment.memory().peers();
+        this.maxBatchBytes = (int) Math.max(FIRST_BYTES, Math.min(Protocol.MAX_BATCH_BYTES, share));
         this.peer = peer;
         this.type = type;
         this.transport = transport;

@@ -4,11 +4,14 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.internal.codec.BlockEncoder;
 import dev.rafthttp.internal.codec.CompressionPolicy;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.FatalErrors;
+import dev.rafthttp.spi.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +42,13 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
         this.environment = environment;
         this.stats = stats;
         this.lane = lane;
-        policy = extensions.compression().isPresent() ? new CompressionPolicy(now()) : null;
-        encoder = new BlockEncoder(extensions.hasChecksums(), extensions.compression(), environment.memory());
+        CompressionContexts contexts = environment.memory().compressionContexts();
+        Optional<Compression> compression = extensions
+                .compression()
+                .filter(agreed -> contexts.isAvailable())
+                .map(contexts::counted);
+        policy = compression.isPresent() ? new CompressionPolicy(now()) : null;
+        encoder = new BlockEncoder(extensions.hasChecksums(), compression, environment.memory());
     }
 
     private long now() {

@@ -74,7 +74,9 @@ public record Extensions(
                 allowsQuiet(config) && offered.test(Protocol.QUIET),
                 config.groups() && offered.test(Protocol.FULL_ACKS) && offered.test(Protocol.GROUPS),
                 acceptable.filter(offered).findFirst(),
-                config.compression().filter(own -> offered.test(own.name())));
+                config.compression()
+                        .filter(own -> offered.test(own.name())
+                                && config.memory().compressionContexts().isAvailable()));
     }
 
     /**

@@ -17,6 +17,7 @@ import dev.rafthttp.internal.codec.GroupFrames;
 import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.queue.QueuedMessage;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.util.Clock;
@@ -456,6 +457,10 @@ public final class Peer {
 
     Mailbox mailbox() {
         return mailbox;
+    }
+
+    MemoryBudget memory() {
+        return environment.memory();
     }
 
     Clock clock() {

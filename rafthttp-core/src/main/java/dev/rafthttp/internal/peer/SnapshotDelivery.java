@@ -6,7 +6,10 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.error.PeerUnreachableException;
+import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.Quota;
 import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Clock;
@@ -38,6 +41,9 @@ public final class SnapshotDelivery {
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean ended = new AtomicBoolean();
+    private final Quota.Charge charge;
+    private final MemoryBudget memory;
+    private final AtomicLong bufferBytes = new AtomicLong();
     private volatile URI url;
 
     /**
@@ -53,7 +59,14 @@ public final class SnapshotDelivery {
             reason = DropReason.QUEUE_FULL;
         }
         if (reason == null) {
-            return new SnapshotDelivery(group, m, peer.urls(), peer.clock(), peer.stats());
+            Quota.Charge charge = peer.memory().snapshots().open();
+            try {
+                charge.reserve(MessageSize.heapBytes(m) + m.getSerializedSize());
+                return new SnapshotDelivery(group, m, peer, charge);
+            } catch (MemoryLimitException e) {
+                peer.stats().dropped(Lane.PIPELINE, group, m, DropReason.MEMORY_LIMIT);
+                throw new MemoryLimitException("cannot send snapshot to peer " + peer.id() + ": " + e.getMessage());
+            }
         }
         peer.stats().dropped(Lane.PIPELINE, group, m, reason);
         String problem = "cannot send snapshot to peer " + peer.id() + ": ";
@@ -70,13 +83,15 @@ public final class SnapshotDelivery {
         };
     }
 
-    private SnapshotDelivery(long group, Message message, UrlPicker urls, Clock clock, PeerStats stats) {
+    private SnapshotDelivery(long group, Message message, Peer peer, Quota.Charge charge) {
         this.group = group;
         this.message = message;
-        this.urls = urls;
+        this.charge = charge;
+        this.memory = peer.memory();
+        this.urls = peer.urls();
         this.url = urls.pick();
-        this.clock = clock;
-        this.stats = stats;
+        this.clock = peer.clock();
+        this.stats = peer.stats();
         this.startNanos = clock.nanoTime();
         SnapshotMetadata metadata = message.getSnapshot().getMetadata();
         this.meter = stats.snapshotBegun(true, group, metadata.getTerm(), metadata.getIndex());
@@ -89,6 +104,23 @@ public final class SnapshotDelivery {
 
     public SnapshotMeter meter() {
         return meter;
+    }
+
+    /** Charges a buffer to the memory budget until the delivery ends. The caller sizes it to fit. */
+    public void chargeBuffer(int size) {
+        memory.charge(size);
+        bufferBytes.addAndGet(size);
+        if (ended.get()) {
+            memory.release(bufferBytes.getAndSet(0));
+        }
+    }
+
+    /** Releases the memory, and returns whether this is the first outcome. */
+    private boolean markEnded() {
+        boolean isFirst = ended.compareAndSet(false, true);
+        charge.close();
+        memory.release(bufferBytes.getAndSet(0));
+        return isFirst;
     }
 
     /** Goes on at the URL that the peer is dialled at now. */
@@ -158,7 +190,7 @@ public final class SnapshotDelivery {
 
     /** Ends the delivery without counting or reporting it, because the caller sends the message another way. */
     public boolean withdraw() {
-        boolean isFirst = ended.compareAndSet(false, true);
+        boolean isFirst = markEnded();
         if (isFirst) {
             stats.snapshotWithdrawn(meter);
         }
@@ -167,7 +199,7 @@ public final class SnapshotDelivery {
 
     /** Returns whether this is the first outcome. */
     private boolean end(boolean succeeded) {
-        boolean isFirst = ended.compareAndSet(false, true);
+        boolean isFirst = markEnded();
         if (isFirst) {
             stats.snapshotEnded(meter, succeeded, bytes.get(), clock.nanoTime() - startNanos);
         }

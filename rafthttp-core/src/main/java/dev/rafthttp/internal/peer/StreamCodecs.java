@@ -37,7 +37,7 @@ final class StreamCodecs {
                 ? new BlockDecoder(
                         frames,
                         extensions.hasChecksums(),
-                        extensions.compression(),
+                        extensions.compression().map(config.memory().compressionContexts()::counted),
                         config.memory(),
                         () -> stats.checksumMismatch(type.lane()))
                 : frames;

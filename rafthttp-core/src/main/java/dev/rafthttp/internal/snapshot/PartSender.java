@@ -1,5 +1,6 @@
 package dev.rafthttp.internal.snapshot;
 
+import dev.rafthttp.internal.memory.CompressionContexts;
 import dev.rafthttp.internal.peer.PeerEnvironment;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import dev.rafthttp.internal.snapshot.UploadRequest.Part;
@@ -58,10 +59,12 @@ final class PartSender {
         this.requests = requests;
         this.delivery = delivery;
         this.nextOffset = accepted.offset();
+        CompressionContexts contexts = environment.memory().compressionContexts();
         Optional<Compression> agreed = environment
                 .config()
                 .compression()
-                .filter(own -> accepted.encodings().contains(own.name()));
+                .filter(own -> accepted.encodings().contains(own.name()) && contexts.isAvailable())
+                .map(contexts::counted);
         this.compressor = agreed.isPresent() ? new PartCompressor(agreed.get(), environment.scheduler()) : null;
         window.limitParts(accepted.maxPartBytes());
         delivery.negotiated(true, agreed.map(Compression::name));

@@ -2,9 +2,9 @@ package dev.rafthttp.internal.snapshot;
 
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.internal.config.TransportConfig;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.util.Clock;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -31,8 +31,8 @@ public final class SnapshotScheduler {
     private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private final Clock clock;
-    private final int slotsPerPeer;
-    private final Set<Share> shares = new HashSet<>();
+    private final int maxSlotsPerPeer;
+    private final MemoryBudget memory;
 
     /** The snapshots that are being sent to all peers. */
     private int running;
@@ -44,7 +44,8 @@ public final class SnapshotScheduler {
 
     public SnapshotScheduler(TransportConfig config, Clock clock) {
         this.clock = clock;
-        slotsPerPeer = config.capacities().concurrentSnapshots();
+        maxSlotsPerPeer = config.capacities().concurrentSnapshots();
+        memory = config.memory();
         setRate(config.snapshotRate());
     }
 
@@ -69,10 +70,14 @@ public final class SnapshotScheduler {
     }
 
     /** The share of a new peer. */
-    synchronized Share newShare() {
-        Share share = new Share();
-        shares.add(share);
-        return share;
+    Share newShare() {
+        return new Share();
+    }
+
+    /** With very many peers, each gets fewer slots, so that even the smallest buffers fit in a third of the budget. */
+    private int slotsPerPeer() {
+        long smallestBuffer = (UploadRequest.MAX_PARTS + 1L) * UploadRequest.MIN_PART_BYTES;
+        return (int) Math.max(1, Math.min(maxSlotsPerPeer, memory.maxBytes() / 3 / memory.peers() / smallestBuffer));
     }
 
     private long maxPieceNanos() {
@@ -120,7 +125,7 @@ public final class SnapshotScheduler {
 
         private Optional<Ticket> takeNext() {
             synchronized (SnapshotScheduler.this) {
-                if (slots.size() >= slotsPerPeer) {
+                if (slots.size() >= slotsPerPeer()) {
                     return Optional.empty();
                 }
                 Optional<Ticket> next = waiting.stream()
@@ -138,7 +143,7 @@ public final class SnapshotScheduler {
         /** How much one snapshot may buffer, if those in all slots of all peers are to stay within a budget. */
         long bufferBytes(long budget) {
             synchronized (SnapshotScheduler.this) {
-                return budget / slotsPerPeer / Math.max(1, shares.size());
+                return budget / slotsPerPeer() / memory.peers();
             }
         }
 
@@ -180,13 +185,6 @@ public final class SnapshotScheduler {
                 if (bytesPerSecond > 0) {
                     usedUntilNanos -= nanosOf(bytes);
                 }
-            }
-        }
-
-        /** The peer has been removed. */
-        void close() {
-            synchronized (SnapshotScheduler.this) {
-                shares.remove(this);
             }
         }
     }

@@ -96,7 +96,7 @@ public final class SnapshotSender {
 
     /** Ends the snapshots that are under way. Call after the peer was closed, so that no more begin. */
     public void close() {
-        share.close();
+
         underWay.forEach(job -> job.end(
                 new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
     }

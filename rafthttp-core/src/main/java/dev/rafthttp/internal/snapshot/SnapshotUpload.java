@@ -112,9 +112,10 @@ final class SnapshotUpload implements SnapshotTransfer, UploadRequests.Listener 
         // The buffer holds the parts in flight and the next one.
         int bufferParts = UploadRequest.MAX_PARTS + 1;
         int maxPartBytes =
-                UploadRequest.partBytes(pacing.bufferBytes(environment.memory().maxBytes() / 2) / bufferParts);
+                UploadRequest.partBytes(pacing.bufferBytes(environment.memory().maxBytes() / 3) / bufferParts);
         owner = new LimitedExecutor(environment.executor(), 1);
         buffer = new UploadBuffer(message, data, bufferParts * maxPartBytes);
+        delivery.chargeBuffer(buffer.capacity());
         window = new UploadWindow(maxPartBytes);
         requests = new UploadRequests(environment, this::post, client, delivery::url, this);
         backoff = new Backoff(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS, environment.random());

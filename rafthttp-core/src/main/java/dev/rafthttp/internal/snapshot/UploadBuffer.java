@@ -44,7 +44,11 @@ final class UploadBuffer {
         ring = new byte[size < 0 ? capacity : (int) Math.min(capacity, size + trailer.limit())];
     }
 
-    /** The offset of the first byte that has not been released. */
+    int capacity() {
+        return ring.length;
+    }
+
+    /** Returns the offset of the first byte that has not been released. */
     long start() {
         return start;
     }

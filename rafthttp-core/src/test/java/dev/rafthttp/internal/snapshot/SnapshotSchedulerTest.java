@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.fixture.PeerFixture;
 import dev.rafthttp.fixture.VirtualScheduler;
+import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.snapshot.SnapshotScheduler.Share;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,12 +109,14 @@ class SnapshotSchedulerTest {
     }
 
     @Test
-    void shouldDivideTheMemoryAmongTheSlotsOfThePresentPeers() {
-        enqueue(slow, 4);
-        assertThat(healthy.bufferBytes(800)).isEqualTo(100);
+    void shouldReduceSlotsWhenManyPeersShareSmallBudget() {
+        TransportConfig config = PeerFixture.config(builder -> builder.queue(4096, 32 << 20));
+        IntStream.range(0, 64).forEach(peer -> config.memory().peerAdded());
+        SnapshotScheduler.Share share = new SnapshotScheduler(config, new VirtualScheduler()).newShare();
 
-        slow.close();
+        enqueue(share, 4);
 
-        assertThat(healthy.bufferBytes(800)).isEqualTo(200);
+        assertThat(started).hasSize(1);
+        assertThat(share.bufferBytes(6400)).isEqualTo(100);
     }
 }

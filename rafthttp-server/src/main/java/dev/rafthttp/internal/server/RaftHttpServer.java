@@ -3,6 +3,7 @@ package dev.rafthttp.internal.server;
 import dev.rafthttp.internal.config.TransportConfig;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.jetty.TransportRuntime;
 import dev.rafthttp.internal.protocol.Protocol;
 import dev.rafthttp.internal.protocol.Refusal;
@@ -102,7 +103,7 @@ public final class RaftHttpServer implements AutoCloseable {
         if (addresses.isEmpty()) {
             return;
         }
-        Server server = new Server(runtime.threads(), runtime.newJettyScheduler(), null);
+        Server server = new Server(runtime.threads(), runtime.newJettyScheduler(), SharedBufferPool.INSTANCE);
         server.setHandler(connectors.before(this::mayBeMember, responses));
         server.setErrorHandler(ERRORS);
         List<URI> taken = new ArrayList<>();

@@ -1,8 +1,11 @@
 package dev.rafthttp.admin.faults;
 
 import dev.rafthttp.internal.codec.MessageSize;
+import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.raftpb.Message;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -18,12 +21,17 @@ final class DelayedMessages implements AutoCloseable {
     static final int MAX_MESSAGES = 10_000;
 
     /** Limit on the heap size of the decoded messages. */
-    static final long MAX_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 4);
+    static final long MAX_BYTES = Math.min(64 << 20, MemoryBudget.ofProcess().maxBytes() / 2);
 
     private static final Logger LOG = LoggerFactory.getLogger(DelayedMessages.class);
 
     private final AtomicLong messages = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
+    private final MemoryBudget budget = MemoryBudget.ofProcess();
+
+    /** The sizes of the messages that are not due yet, which closing must release. */
+    private final Map<Object, Long> waiting = new ConcurrentHashMap<>();
+
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "faults");
         thread.setDaemon(true);
@@ -39,15 +47,26 @@ final class DelayedMessages implements AutoCloseable {
     boolean offer(Message message, long nanos, Supplier<CompletionStage<Void>> sender) {
         long size = MessageSize.heapBytes(message);
         long number = messages.incrementAndGet();
+        budget.charge(size);
         if (bytes.addAndGet(size) > MAX_BYTES || number > MAX_MESSAGES) {
             release(size);
             return false;
         }
+        budget.enforce(size);
+        Object key = new Object();
+        waiting.put(key, size);
         try {
-            timer.schedule(() -> send(size, sender), nanos, TimeUnit.NANOSECONDS);
+            timer.schedule(
+                    () -> {
+                        if (waiting.remove(key) != null) {
+                            send(size, sender);
+                        }
+                    },
+                    nanos,
+                    TimeUnit.NANOSECONDS);
             return true;
         } catch (RejectedExecutionException closed) {
-            release(size);
+            cancel(key);
             return false;
         }
     }
@@ -61,13 +80,22 @@ final class DelayedMessages implements AutoCloseable {
         }
     }
 
+    private void cancel(Object key) {
+        Long size = waiting.remove(key);
+        if (size != null) {
+            release(size);
+        }
+    }
+
     private void release(long size) {
         messages.decrementAndGet();
         bytes.addAndGet(-size);
+        budget.release(size);
     }
 
     @Override
     public void close() {
         timer.shutdownNow();
+        waiting.keySet().forEach(this::cancel);
     }
 }

@@ -2,6 +2,7 @@ package dev.rafthttp.admin.http;
 
 import dev.rafthttp.admin.config.ApiSettings;
 import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.util.LimitedExecutor;
 import dev.rafthttp.sidecarclient.internal.SidecarAddress;
@@ -132,7 +133,7 @@ public final class ApiServer implements AutoCloseable {
             ServiceThreads threads) {
         this.listen = listen;
         this.closeTimeout = closeTimeout;
-        jetty = new Server(threads.pool());
+        jetty = new Server(threads.pool(), null, SharedBufferPool.INSTANCE);
         jetty.setErrorHandler(new JsonErrors());
         ConnectionQuota quota = new ConnectionQuota(connections, api);
         requests = new GracefulHandler(guards.apply(quota));

@@ -1,5 +1,6 @@
 package dev.rafthttp.admin.raft;
 
+import dev.rafthttp.internal.memory.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -13,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupTable {
 
-    /** Twice the 10,000 groups per member that the tests cover. */
-    static final int MAX_GROUPS = 20_000;
+    /** A group needs about 1 KiB, and all of them may use a sixteenth of the heap. Further groups are not observed. */
+    static final int MAX_GROUPS = (int) Math.min(20_000, MemoryBudget.HEAP_BYTES >> 14);
 
     /** Randomized so that a peer cannot craft colliding IDs. */
     private final long multiplier = ThreadLocalRandom.current().nextLong() | 1;

@@ -4,6 +4,7 @@ import dev.rafthttp.AccessLimits;
 import dev.rafthttp.admin.http.CannotListenException;
 import dev.rafthttp.internal.eventloop.EventLoop;
 import dev.rafthttp.internal.eventloop.EventLoopConnector;
+import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.net.UrlHost;
 import dev.rafthttp.internal.server.PlainErrors;
 import dev.rafthttp.internal.server.connector.PeerConnectors;
@@ -64,7 +65,7 @@ final class Frontend implements AutoCloseable {
             Optional<TlsReloader> tls,
             AccessLimits access) {
         loop = new EventLoop(threads.pool());
-        jetty = new Server(threads.pool(), threads.newJettyScheduler(), null);
+        jetty = new Server(threads.pool(), threads.newJettyScheduler(), SharedBufferPool.INSTANCE);
         // Jetty's own timeout would also wait for unused connections.
         jetty.setStopTimeout(0);
         this.requests = new GracefulHandler(handler);

@@ -3,6 +3,7 @@ package dev.rafthttp.relay.threads;
 import dev.rafthttp.internal.client.connector.AnyHostClient;
 import dev.rafthttp.internal.client.connector.ForwardProxy;
 import dev.rafthttp.internal.client.connector.PeerAddresses;
+import dev.rafthttp.internal.jetty.SharedBufferPool;
 import dev.rafthttp.internal.util.SystemScheduler;
 import java.net.URI;
 import java.time.Duration;
@@ -63,6 +64,7 @@ public final class RelayThreads implements AutoCloseable {
     public HttpClient newHttpClient(
             HttpClientTransportOverHTTP connections, Duration connectTimeout, Optional<URI> forwardProxy) {
         connections.getClientConnector().setSelectors(1);
+        connections.getClientConnector().setByteBufferPool(SharedBufferPool.INSTANCE);
         HttpClient http = new AnyHostClient(connections);
         Scheduler scheduler = newJettyScheduler();
         http.setExecutor(pool);

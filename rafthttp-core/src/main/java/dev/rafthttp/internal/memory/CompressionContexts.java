@@ -1,0 +1,92 @@
+package dev.rafthttp.internal.memory;
+
+import dev.rafthttp.internal.util.RateLimitedLogger;
+import dev.rafthttp.spi.Compression;
+import dev.rafthttp.spi.Compression.Compressor;
+import dev.rafthttp.spi.Compression.Decompressor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Limits the compressors and decompressors in a process, whose state is outside the heap. Beyond the limit, new streams
+ * and uploads are not compressed. Thread-safe.
+ */
+public final class CompressionContexts {
+    /** About the native memory of a zstd context with a window of 1 MiB. */
+    private static final int CONTEXT_BYTES = 2 << 20;
+
+    /** Both lanes of one peer, in both directions, and a snapshot. */
+    private static final int MIN_CONTEXTS = 5;
+
+    private final RateLimitedLogger warnings = new RateLimitedLogger(CompressionContexts.class);
+    private final long maxContexts;
+    private final AtomicInteger open = new AtomicInteger();
+
+    CompressionContexts(long maxBytes) {
+        this.maxContexts = Math.max(MIN_CONTEXTS, maxBytes / CONTEXT_BYTES);
+    }
+
+    /** Returns whether another context may be created. Logs a warning if not. */
+    public boolean isAvailable() {
+        boolean available = open.get() < maxContexts;
+        if (!available) {
+            warnings.warn(
+                    "not compressing a new stream or snapshot: all {} compression contexts are in use; increase the heap",
+                    maxContexts);
+        }
+        return available;
+    }
+
+    /** Returns the same algorithm, with its contexts counted until they are closed. */
+    public Compression counted(Compression algorithm) {
+        return new Compression() {
+            @Override
+            public String name() {
+                return algorithm.name();
+            }
+
+            @Override
+            public Compressor newCompressor() {
+                return counted(algorithm.newCompressor());
+            }
+
+            @Override
+            public Decompressor newDecompressor() {
+                return counted(algorithm.newDecompressor());
+            }
+        };
+    }
+
+    private Compressor counted(Compressor context) {
+        open.incrementAndGet();
+        return new Compressor() {
+            @Override
+            public void compress(ByteBuffer input, ByteBuffer output, boolean isLast) throws IOException {
+                context.compress(input, output, isLast);
+            }
+
+            @Override
+            public void close() {
+                open.decrementAndGet();
+                context.close();
+            }
+        };
+    }
+
+    private Decompressor counted(Decompressor context) {
+        open.incrementAndGet();
+        return new Decompressor() {
+            @Override
+            public void decompress(ByteBuffer input, ByteBuffer output) throws IOException {
+                context.decompress(input, output);
+            }
+
+            @Override
+            public void close() {
+                open.decrementAndGet();
+                context.close();
+            }
+        };
+    }
+}
