@@ -15,7 +15,7 @@ import dev.rafthttp.RaftCallback;
 import dev.rafthttp.RaftTransport;
 import dev.rafthttp.SnapshotSource;
 import dev.rafthttp.SnapshotStatus;
-import dev.rafthttp.internal.codec.MessageSize;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

@@ -8,6 +8,7 @@ import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
 import dev.rafthttp.internal.error.FrameTooLargeException;
 import dev.rafthttp.internal.memory.DecoderMemory;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;

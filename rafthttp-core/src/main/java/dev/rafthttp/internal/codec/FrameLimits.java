@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.MessageSize;
 
 /**
  * The largest frame that a decoder accepts, and that an encoder therefore writes.

@@ -1,6 +1,7 @@
 package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Message;
 
 /** Reads the message stream, {@code u64 length, Message}, repeated; etcd's {@code messageDecoder}. */

@@ -2,6 +2,7 @@ package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.internal.codec.FrameDecoder.FrameSink;
 import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

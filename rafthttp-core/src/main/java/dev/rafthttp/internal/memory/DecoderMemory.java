@@ -1,6 +1,5 @@
 package dev.rafthttp.internal.memory;
 
-import dev.rafthttp.internal.codec.MessageSize;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

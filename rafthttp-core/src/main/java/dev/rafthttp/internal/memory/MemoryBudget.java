@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.memory;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.util.LogText;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package dev.rafthttp.internal.memory;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import dev.rafthttp.internal.util.LogText;
 import java.util.Map;

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.queue;
 
 import dev.rafthttp.Envelope;
 import dev.rafthttp.Lane;
-import dev.rafthttp.internal.codec.MessageSize;
+import dev.rafthttp.internal.memory.MessageSize;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.error.CorruptFrameException;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.testkit.Jvm;
 import java.nio.ByteBuffer;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.rafthttp.fixture.MessageValues;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;

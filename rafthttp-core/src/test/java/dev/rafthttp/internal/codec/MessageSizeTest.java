@@ -9,6 +9,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rafthttp.fixture.RandomMessages;
 import dev.rafthttp.internal.error.FrameTooLargeException;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.ConfState;
 import dev.rafthttp.raftpb.Entry;
 import dev.rafthttp.raftpb.Message;

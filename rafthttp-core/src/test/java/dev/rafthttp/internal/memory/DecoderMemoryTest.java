@@ -3,7 +3,6 @@ package dev.rafthttp.internal.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rafthttp.StreamType;
-import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.memory.DecoderMemory.Reservation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rafthttp.MemberId;
-import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.error.MemoryLimitException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

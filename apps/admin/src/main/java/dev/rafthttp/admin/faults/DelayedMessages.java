@@ -1,7 +1,7 @@
 package dev.rafthttp.admin.faults;
 
-import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.MessageSize;
 import dev.rafthttp.raftpb.Message;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;

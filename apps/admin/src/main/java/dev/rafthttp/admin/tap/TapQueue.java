@@ -2,8 +2,8 @@ package dev.rafthttp.admin.tap;
 
 import dev.rafthttp.admin.http.PagedResponse;
 import dev.rafthttp.admin.json.RoutedMessage;
-import dev.rafthttp.internal.codec.MessageSize;
 import dev.rafthttp.internal.memory.MemoryBudget;
+import dev.rafthttp.internal.memory.MessageSize;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,4 +1,4 @@
-package dev.rafthttp.internal.codec;
+package dev.rafthttp.internal.memory;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
@@ -37,10 +37,10 @@ public final class MessageSize {
     public static final int HEAP_ALLOWANCE = 64 << 10;
 
     /** An Entry, and its place in a list that has grown by half each time. */
-    static final int ENTRY_BYTES = 72;
+    public static final int ENTRY_BYTES = 72;
 
     /** A ByteString, the header of its array, and padding; without the content. */
-    static final int DATA_BYTES = 56;
+    public static final int DATA_BYTES = 56;
 
     /** A set of unknown fields, and the tree that holds them. */
     private static final int UNKNOWN_SET_BYTES = 128;
