@@ -32,7 +32,7 @@ public final class CaptureDecoder implements AutoCloseable {
 
     private final FrameDecoder frames;
 
-    /** Takes the bytes of the body: {@link #frames}, or a block decoder around it. */
+    /** Decodes the body: either {@link #frames} or a block decoder that wraps it. */
     private final FrameDecoder body;
 
     private final boolean snapshot;
@@ -44,16 +44,15 @@ public final class CaptureDecoder implements AutoCloseable {
     /** Receives the frames on the decoding thread. Offsets and sizes are in bytes, after decompression. */
     public interface Listener {
         /**
-         * A Raft message. Of the heartbeats that one frame repeats, all but the first have size 0.
+         * Receives a Raft message. If one frame repeats several heartbeats, all but the first have size 0.
          *
-         * @param group unsigned; 0 for the single group
+         * @param group the unsigned group ID; 0 for the default group
          */
         void message(long offset, long size, long group, Message message);
 
-        /** A link heartbeat. */
         void linkHeartbeat(long offset, long size);
 
-        /** The data that followed a snapshot's message; called by {@link CaptureDecoder#end}. */
+        /** Receives the location of the data that follows a snapshot message. Called by {@link CaptureDecoder#end}. */
         void snapshotData(long offset, long size);
     }
 
@@ -65,12 +64,12 @@ public final class CaptureDecoder implements AutoCloseable {
     }
 
     /**
-     * A decoder for the body of a stream.
+     * Returns a decoder for a stream body.
      *
      * @param from the sender's member ID, which short msgappv2 frames omit; 0 if unknown
      * @param to the receiver's member ID; 0 if unknown
-     * @param extensions the tokens of the response's {@code X-Rafthttp-Extensions} header; none for etcd
-     * @param compression the compression that these tokens name, if any
+     * @param extensions the tokens of the response's {@code X-Rafthttp-Extensions} header; empty for etcd
+     * @param compression the negotiated compression, if any
      */
     public static CaptureDecoder ofStream(
             StreamType type,
@@ -92,7 +91,7 @@ public final class CaptureDecoder implements AutoCloseable {
         return new CaptureDecoder(frames, body, false, listener);
     }
 
-    /** A decoder for the body of {@code POST /raft/snapshot}: a MsgSnap, followed by the snapshot data. */
+    /** Returns a decoder for the body of {@code POST /raft/snapshot}: a MsgSnap followed by the snapshot data. */
     public static CaptureDecoder ofSnapshot(Listener listener) {
         FrameDecoder frames = new MessageDecoder(FrameLimits.DEFAULT);
         return new CaptureDecoder(frames, frames, true, listener);

@@ -20,16 +20,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the atoms that all frames consist of: a byte, a u64, or a body of known length. The input may end anywhere,
- * also within an atom. A subclass says which atom comes next and what it means.
+ * Base class for incremental frame decoders. Frames consist of atoms: a byte, a u64, or a body of known length. The
+ * input may be split anywhere, even within an atom. Subclasses define the sequence of atoms.
  *
- * <p>Integers and ordinary entries are read directly from the input. Any other body, and a body of which only a part
- * has arrived, is collected in an array of its own and then parsed with aliasing. Either way, its data is copied once.
- * The array grows with the bytes that arrive, to at most twice their number. It is allocated whole at once only if this
- * stream has already brought a body as large.
+ * <p>Integers and canonically encoded entries are read directly from the input. Other bodies, and partially received
+ * ones, are buffered in a dedicated array and then parsed with aliasing. Either way, the data is copied once. The array
+ * grows to at most twice the number of bytes received. It is allocated at full size up front only if the stream has
+ * already carried a body that large.
  */
 public abstract class AbstractFrameDecoder implements FrameDecoder {
-    /** The first size of a body's array: about as much as one read brings. */
+    /** Initial capacity of the body buffer, roughly one socket read. */
     private static final int FIRST_BYTES = 64 << 10;
 
     private static final byte[] NONE = {};
@@ -37,25 +37,25 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
 
     private static final VarHandle U64 = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /** Up to this length, a message cannot grow beyond the free memory of a stream, so it is not scanned. */
+    /** Messages up to this length cannot exceed a stream's uncharged memory when decoded, so they are not scanned. */
     private static final int HARMLESS_BYTES = 128;
 
-    /** Parsing a longer body takes too long for an event loop. */
+    /** Larger bodies take too long to parse on an event loop. */
     private static final int LONG_BODY_BYTES = 128 << 10;
 
     private final int maxFrameBytes;
     private final long maxDecodedBytes;
 
-    /** The memory that the decoded part of the current frame takes. */
+    /** Heap used by the decoded part of the current frame. */
     private long decodedBytes;
 
-    /** The state of the group that the current frame belongs to; null if it belongs to none. */
+    /** State of the current frame's group; null for an ungrouped frame. */
     private @Nullable AppendState group;
 
     /** Bytes consumed in earlier calls. */
     private long offset;
 
-    // The atom that is being collected, if the last input ended within it.
+    // The partially read atom, carried over between calls.
     private long partial;
     private int collected;
     private byte[] body = NONE;
@@ -78,7 +78,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         decode(input, out, null);
     }
 
-    /** @param groups takes the steps instead, on a stream with groups */
+    /** @param groups if not null, performs the decoding steps in place of this decoder */
     final void decode(ByteBuffer input, FrameSink out, @Nullable GroupDecoder groups) {
 
         in = input;
@@ -99,10 +99,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         }
     }
 
-    /**
-     * Reads the next atom and acts on it. Returns false if the input ends within it, or if the sink wants no more for
-     * now.
-     */
+    /** Reads and handles the next atom. Returns false if more input is needed or the sink has paused decoding. */
     abstract boolean step(FrameSink out);
 
     @Override
@@ -110,7 +107,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         return offset + at - start;
     }
 
-    /** Whether only a part of the current atom has arrived. */
+    /** Returns whether the current atom is partially read. */
     final boolean isWithinAtom() {
         return collected > 0;
     }
@@ -119,7 +116,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         return end - at;
     }
 
-    /** The next frame belongs to a group, or with null to none. */
+    /** Sets the group of the next frame; null for an ungrouped frame. */
     final void enterGroup(@Nullable AppendState state) {
         group = state;
     }
@@ -132,17 +129,17 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         return group == null ? own : group;
     }
 
-    /** As {@link #nextByte}, but the byte is not consumed. */
+    /** Like {@link #nextByte}, but does not consume the byte. */
     final int peekByte() {
         return at == end ? -1 : in.get(at) & 0xFF;
     }
 
-    /** The next byte, 0 to 255, or -1 if the input ends here. */
+    /** Returns the next unsigned byte, or -1 at the end of the input. */
     final int nextByte() {
         return at == end ? -1 : in.get(at++) & 0xFF;
     }
 
-    /** Whether all bytes of the next u64 have arrived. Then {@link #takeLong} returns it. */
+    /** Reads the next u64 and returns whether it is complete. If so, {@link #takeLong} returns its value. */
     final boolean hasLong() {
         if (collected == 0 && remaining() >= Long.BYTES) {
             partial = (long) U64.get(in, at);
@@ -167,8 +164,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     }
 
     /**
-     * Reads the next body directly from the input, if it is an ordinary entry. Otherwise reads nothing and returns
-     * null.
+     * Reads a complete, canonically encoded entry directly from the input. Otherwise consumes nothing and returns null.
      */
     final @Nullable Entry entryInPlace(int length, EntryReader reader, FrameSink out) {
         if (collected > 0 || remaining() < length) {
@@ -184,11 +180,11 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     }
 
     /**
-     * Merges the next body into a builder, if all of it has arrived.
+     * Merges the next body into a builder once the body is complete.
      *
-     * @param isPart whether the frame has more bodies than this one
-     * @return false if the input ends within the body, or the sink denies the memory or the time to parse it
-     * @throws CorruptFrameException if the body is not such a message
+     * @param isPart whether the frame contains other bodies
+     * @return false if more input is needed, or the sink has denied the memory or the time to parse the body
+     * @throws CorruptFrameException if the body cannot be parsed
      */
     final boolean merge(int length, com.google.protobuf.Message.Builder builder, boolean isPart, FrameSink out) {
         if (!collect(length, out) || (length > LONG_BODY_BYTES && !out.allowLongStep())) {
@@ -211,7 +207,7 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
         coded.enableAliasing(true);
         try {
             builder.mergeFrom(coded, ExtensionRegistryLite.getEmptyRegistry());
-            // A builder may stop at a stray end-group tag. By its contract, the caller checks for that.
+            // Parsing may stop at a stray end-group tag, which protobuf requires the caller to check for.
             coded.checkLastTagWas(0);
         } catch (IOException e) {
             throw new CorruptFrameException(
@@ -260,10 +256,10 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     }
 
     /**
-     * Checks a length from the stream.
+     * Validates a length that was read from the stream.
      *
-     * @param before bytes of the same frame that already count towards the limit
-     * @throws FrameTooLargeException if {@code length} and {@code before} are above the limit together
+     * @param before bytes of the same frame that already count toward the limit
+     * @throws FrameTooLargeException if {@code length + before} exceeds the limit
      */
     final int checkedLength(String what, long length, long before) {
         if (length < 0 || length > maxFrameBytes - before) {
@@ -276,11 +272,11 @@ public abstract class AbstractFrameDecoder implements FrameDecoder {
     }
 
     /**
-     * Checks a number of elements from the stream.
+     * Validates an element count that was read from the stream.
      *
-     * @param least the fewest bytes that an element takes in the frame
-     * @param decoded the fewest bytes that an element takes on the heap
-     * @throws FrameTooLargeException if that many elements must be above a limit
+     * @param least the minimum encoded size of an element
+     * @param decoded the minimum heap size of an element
+     * @throws FrameTooLargeException if that many elements cannot fit within the limits
      */
     final long checkedCount(String what, long count, int least, int decoded) {
         if (count < 0 || count > maxFrameBytes / least) {

@@ -2,29 +2,29 @@ package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.raftpb.Message;
 
-/** What both ends of a msgappv2 stream remember of a group, so that its next MsgApp need not repeat it. */
+/** Per-group state that both ends of a msgappv2 stream track, so that consecutive MsgApp frames can omit it. */
 final class AppendState {
     long from;
     long to;
     long term;
     long index;
 
-    /** Whether {@link #from} and {@link #to} are replica IDs, which the group's messages tell. */
+    /** Whether {@link #from} and {@link #to} are replica IDs, which are learned from the group's messages. */
     private final boolean isOfGroup;
 
-    /** The state of the messages of no group, between two members. */
+    /** Creates the state for ungrouped messages between two members. */
     AppendState(long from, long to) {
         this.from = from;
         this.to = to;
         this.isOfGroup = false;
     }
 
-    /** The state of a group before its first message. */
+    /** Creates the initial state of a group. */
     AppendState() {
         this.isOfGroup = true;
     }
 
-    /** A message was written whole. */
+    /** Updates the state from a fully encoded message. */
     void follow(Message message) {
         if (isOfGroup) {
             from = message.getFrom();

@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the buffer for one block at a time. Small blocks use an array of the stream's own; larger ones borrow a
- * pooled array, which is charged to the budget. Any thread may close it.
+ * Provides the buffer for one block at a time. Small blocks use a per-stream array; larger ones borrow a pooled array,
+ * which is charged to the budget. May be closed from any thread.
  */
 final class BlockBuffer {
     private static final int SMALL_BYTES = 4 << 10;
@@ -28,7 +28,7 @@ final class BlockBuffer {
         this.budget = budget;
     }
 
-    /** Returns an empty buffer with this many bytes remaining. It replaces the previous one. */
+    /** Releases the previous buffer and returns an empty one with {@code bytes} remaining. */
     ByteBuffer acquire(int bytes) {
         release();
         return (bytes <= SMALL_BYTES ? small : borrow()).clear().limit(bytes);
@@ -43,7 +43,7 @@ final class BlockBuffer {
         return buffer;
     }
 
-    /** Recycles the current buffer, which nothing may read or write anymore. */
+    /** Recycles the current buffer, which must no longer be in use. */
     void release() {
         ByteBuffer buffer = borrowed == null ? null : detach();
         if (buffer != null) {

@@ -17,10 +17,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stream of blocks, and gives the frames in them to another decoder. No byte of a block is decompressed or decoded before its
- * checksum is verified. No block can yield more than its kind allows.
+ * Decodes a stream of blocks and passes their content to a frame decoder. A block's checksum is verified before any of
+ * its bytes are decompressed or decoded, and its kind bounds its decompressed size.
  *
- * <p>Belongs to the thread that reads the stream, except for {@link #close}.
+ * <p>Confined to the reading thread, except for {@link #close}.
  */
 public final class BlockDecoder implements FrameDecoder {
     private static final ByteBuffer NONE = ByteBuffer.allocate(0);
@@ -34,15 +34,15 @@ public final class BlockDecoder implements FrameDecoder {
     private final ByteBuffer header = ByteBuffer.allocate(BlockHeader.BYTES);
     private final Pausing sink = new Pausing();
 
-    /** Used under this lock, so that it is not freed while it runs. Null if the stream has no compression. */
+    /** Guarded by this, so that it cannot be freed while in use. Null if the stream is uncompressed. */
     private final Compression.@Nullable Decompressor decompressor;
 
-    /** The kind of the block whose header has been read; null between two blocks. */
+    /** Kind of the current block; null until its header has been read. */
     private @Nullable Kind kind;
 
     private ByteBuffer payload = NONE;
 
-    /** Frames of the last block that have not been decoded. */
+    /** Verified bytes that have not been decoded yet. */
     private ByteBuffer verified = NONE;
 
     /** Guarded by this. */
@@ -51,12 +51,12 @@ public final class BlockDecoder implements FrameDecoder {
     private long offset;
     private long blockOffset;
 
-    /** The bytes that the current call has decompressed. */
+    /** Bytes decompressed in the current call. */
     private int decompressedBytes;
 
     /**
-     * @param frames is closed with this decoder
-     * @param mismatch counts a block that was damaged on its way
+     * @param frames decodes the block contents; closed with this decoder
+     * @param mismatch called for each block that was corrupted in transit
      */
     public BlockDecoder(
             FrameDecoder frames,
@@ -99,7 +99,7 @@ public final class BlockDecoder implements FrameDecoder {
         }
     }
 
-    /** Returns whether a whole block has arrived. */
+    /** Buffers input and returns whether the block is complete. */
     private boolean collect(ByteBuffer in) {
         if (kind == null) {
             if (!fill(header, in)) {
@@ -160,7 +160,7 @@ public final class BlockDecoder implements FrameDecoder {
         if (decompressor == null) {
             throw corrupt("a compressed block, but the stream has no compression");
         }
-        // One byte more shows that the limit is exceeded.
+        // The extra byte detects output that exceeds the limit.
         ByteBuffer output = outputs.acquire(limit + 1);
         try {
             decompressor.decompress(payload, output);
@@ -189,7 +189,7 @@ public final class BlockDecoder implements FrameDecoder {
         return header.position() == 0 && !verified.hasRemaining() && frames.isAtFrameBoundary();
     }
 
-    /** Counts the bytes of blocks. The offsets in the errors of the other decoder count those of frames. */
+    /** Returns the offset in the block stream. Errors from the wrapped decoder report offsets in the frame stream. */
     @Override
     public long offset() {
         return offset;
@@ -206,7 +206,7 @@ public final class BlockDecoder implements FrameDecoder {
         closed = true;
     }
 
-    /** Notes that the sink wants no more. */
+    /** Forwards to the caller's sink and records whether it has paused decoding. */
     private static final class Pausing implements FrameSink {
         private @Nullable FrameSink next;
         private boolean isPaused;

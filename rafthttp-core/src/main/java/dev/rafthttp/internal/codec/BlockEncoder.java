@@ -11,8 +11,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the bytes of one stream into blocks, with checksums, compression or both; "Blocks" in docs/reference/protocol.md. One thread
- * at a time.
+ * Wraps the bytes of one stream in blocks with checksums, compression or both. See "Blocks" in
+ * docs/reference/protocol.md. Not thread-safe.
  */
 public final class BlockEncoder implements AutoCloseable {
     private final @Nullable CRC32C checksum;
@@ -25,16 +25,16 @@ public final class BlockEncoder implements AutoCloseable {
         compressor = compression.map(Compression::newCompressor).orElse(null);
     }
 
-    /** Whether so many bytes take too long to compress for a thread that has other duties. */
+    /** Returns whether a block is too large to compress on a latency-sensitive thread. */
     public static boolean isLarge(int bytes) {
         return bytes > BlockHeader.SMALL_FRAME_BYTES;
     }
 
     /**
-     * Makes the next block, which is valid until the next call.
+     * Encodes the next block. The returned buffer is valid until the next call.
      *
-     * @param frames 1 byte to 128 KiB, which are all consumed
-     * @param compresses only if the stream has compression
+     * @param frames 1 byte to 128 KiB; fully consumed
+     * @param compresses whether to compress this block; requires a compressed stream
      * @throws IOException if the compressor fails
      */
     public ByteBuffer encode(ByteBuffer frames, boolean compresses) throws IOException {
@@ -51,7 +51,7 @@ public final class BlockEncoder implements AutoCloseable {
         }
         BlockHeader.put(block, kind, block.position() - BlockHeader.BYTES);
         if (checksum != null) {
-            // WIRE: it is never reset, so that a block which is missing or repeated is noticed too.
+            // WIRE: the checksum is cumulative, so it also detects missing and duplicated blocks.
             checksum.update(block.slice(0, block.position()));
             block.putInt((int) checksum.getValue());
         }

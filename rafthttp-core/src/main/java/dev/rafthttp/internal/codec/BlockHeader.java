@@ -5,28 +5,28 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The three bytes before each block of a stream with checksums or compression: 2 bits of the kind, 18 of the length, and 4 that check
- * these. Without the check, a damaged length would make the reader of a quiet stream wait for hours.
+ * The three-byte block header: 2 bits of kind, 18 bits of length and 4 check bits. Without the check bits, a corrupted
+ * length could make the reader of a quiet stream wait for hours.
  */
 final class BlockHeader {
     static final int BYTES = 3;
     static final int CHECKSUM_BYTES = Integer.BYTES;
 
-    /** The most bytes of frames in a block. */
+    /** Maximum uncompressed size of a block. */
     static final int MAX_FRAME_BYTES = FrameBuffer.PIECE_BYTES;
 
-    /** Up to here a block takes less time to compress than two hand-overs between threads. */
+    /** Blocks up to this size compress in less time than two thread handoffs. */
     static final int SMALL_FRAME_BYTES = 16 << 10;
 
     private static final int LENGTH_BITS = 18;
     private static final int CHECK_BITS = 4;
 
-    /** A prime, so that no single bit is a multiple of it. */
+    /** An odd prime, so that every single-bit error is detected. */
     private static final int MODULUS = 13;
 
     private static final Kind[] KINDS = Kind.values();
 
-    /** WIRE: by their ordinals. */
+    /** WIRE: encoded by ordinal. */
     enum Kind {
         PLAIN(MAX_FRAME_BYTES, MAX_FRAME_BYTES),
         COMPRESSED_SMALL(SMALL_FRAME_BYTES, Compression.maxCompressedBytes(SMALL_FRAME_BYTES)),
@@ -43,14 +43,14 @@ final class BlockHeader {
 
     private BlockHeader() {}
 
-    /** Puts a header at the beginning of a buffer. */
+    /** Writes a header at index 0. */
     static void put(ByteBuffer block, Kind kind, int length) {
         int fields = kind.ordinal() << LENGTH_BITS | length;
         int header = fields << CHECK_BITS | fields % MODULUS;
         block.put(0, (byte) (header >>> Short.SIZE)).putShort(1, (short) header);
     }
 
-    /** The header at the beginning of a buffer. */
+    /** Reads the header at index 0. */
     static int get(ByteBuffer block) {
         return (block.get(0) & 0xFF) << Short.SIZE | block.getChar(1);
     }
@@ -59,7 +59,7 @@ final class BlockHeader {
         return (header >>> CHECK_BITS) % MODULUS == header % (1 << CHECK_BITS);
     }
 
-    /** Null if there is no such kind. */
+    /** Returns null if the kind is unknown. */
     static @Nullable Kind kind(int header) {
         int ordinal = header >>> (CHECK_BITS + LENGTH_BITS);
         return ordinal < KINDS.length ? KINDS[ordinal] : null;

@@ -3,35 +3,35 @@ package dev.rafthttp.internal.codec;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides which pieces of a stream are compressed. It passes data through that does not shrink, and backs off while the compressor,
- * and not the network, limits the stream. One thread at a time.
+ * Decides which pieces of a stream to compress. Skips incompressible data, and backs off while the compressor rather
+ * than the network is the bottleneck. Not thread-safe.
  *
- * <p>Only a trial tells which of the two it is. So if compressing has taken most of the time while writes hardly waited, the stream
- * goes uncompressed for as long as that moves clearly more.
+ * <p>The bottleneck is found by experiment. If compression dominates the elapsed time and writes rarely wait, a trial
+ * disables compression for as long as that clearly increases throughput.
  */
 public final class CompressionPolicy {
-    /** Whether data shrinks is decided by so many bytes, so that a few odd messages decide nothing. */
+    /** Sample size for measuring compressibility. Large enough that a few outliers do not matter. */
     private static final int SAMPLE_BYTES = 128 << 10;
 
-    /** The bytes that pass after a sample that did not shrink: twice as many each time. */
+    /** Bytes left uncompressed after an incompressible sample. Doubles with each such sample. */
     private static final int MIN_SKIP_BYTES = 2 * SAMPLE_BYTES;
 
     private static final int MAX_SKIP_BYTES = 64 * SAMPLE_BYTES;
 
-    /** However few bytes flow, the next sample begins after this time. */
+    /** Maximum time between samples, regardless of traffic. */
     private static final long MAX_SKIP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** No piece takes longer. The rest is a garbage collection or a wait for a processor, after which any trial would win. */
+    /** Caps the measured time per piece. Longer times are GC pauses or scheduling delays, which would skew a trial. */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** A trial on a slow link fills the socket's buffer. So the pause after one that failed doubles. */
+    /** A trial fills the socket buffer of a slow link, so the pause doubles after each failed trial. */
     private static final long MIN_TRIAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private static final long MAX_TRIAL_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(4);
 
-    /** For how many periods a trial lasts at most, because the data may have changed. */
+    /** Maximum length of a trial in periods. Bounded because the data may change. */
     private static final int TRIAL_PERIODS = 30;
 
     private long sampleIn;
@@ -48,7 +48,7 @@ public final class CompressionPolicy {
     /** Bytes per nanosecond in the period before the trial. */
     private double compressedRate;
 
-    /** 0 unless a trial is under way. */
+    /** Zero unless a trial is in progress. */
     private int trialPeriodsLeft;
 
     private long nextTrialNanos;
@@ -59,7 +59,7 @@ public final class CompressionPolicy {
         nextTrialNanos = nowNanos;
     }
 
-    /** Whether to compress the next piece. If so, {@link #compressed} is called next. */
+    /** Returns whether to compress the next piece. If true, the caller must then call {@link #compressed}. */
     public boolean compresses(int bytes, long nowNanos) {
         if (nowNanos - periodStartNanos >= PERIOD_NANOS) {
             endPeriod(nowNanos);
@@ -72,7 +72,7 @@ public final class CompressionPolicy {
         return trialPeriodsLeft == 0;
     }
 
-    /** A piece has been compressed. */
+    /** Records the sizes and the compression time of a piece. */
     public void compressed(int before, int after, long startNanos, long endNanos) {
         busyNanos += Math.min(endNanos - startNanos, MAX_PIECE_NANOS);
         sampleIn += before;
@@ -87,7 +87,7 @@ public final class CompressionPolicy {
         }
     }
 
-    /** The network has taken so long to accept a piece. */
+    /** Records how long the write of a piece waited for the network. */
     public void waited(long nanos) {
         waitNanos += nanos;
     }

@@ -7,12 +7,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an Entry directly from a buffer, without protobuf's parser. It reads only entries in the form that every Raft
- * library writes: known fields in the order of their numbers, each at most once. The caller gives all other entries to
- * protobuf.
+ * Reads an Entry directly from a buffer, bypassing protobuf's parser. Supports only the canonical encoding that all
+ * Raft libraries write: known fields in ascending order, each at most once. The caller falls back to protobuf for other
+ * encodings.
  *
- * <p>Raft's entries are many and small. For them, protobuf's stream, its limits and its switch over fields take more
- * time than the content. The data is copied once, from the buffer into an array of its own.
+ * <p>Raft entries are small and numerous, so protobuf's per-message overhead dominates their parsing time. The data is
+ * copied once, from the buffer into a new array.
  */
 final class EntryReader {
     private static final int GROUP_BITS = 7;
@@ -22,19 +22,19 @@ final class EntryReader {
 
     private final Entry.Builder builder = Entry.newBuilder();
 
-    // Of the current call.
+    // Input of the current call.
     private ByteBuffer in = NOTHING;
     private int end;
 
-    /** The index of the next byte. It is beyond {@link #end} once something was not as expected. */
+    /** Index of the next byte. Set past {@link #end} to mark unexpected input. */
     private int at;
 
     /**
-     * Reads an entry of which all bytes have arrived.
+     * Reads a fully received entry. Does not change the buffer's position.
      *
-     * @param from the index of its first byte in the buffer. The buffer's position does not change
-     * @param length the number of its bytes
-     * @return null if the entry is written in another form, or is broken
+     * @param from the index of the entry's first byte
+     * @param length the encoded size of the entry
+     * @return null if the entry is malformed or not canonically encoded
      */
     @Nullable Entry read(ByteBuffer buffer, int from, int length) {
         in = buffer;
@@ -79,7 +79,7 @@ final class EntryReader {
             group = in.get(at++);
             value |= (long) (group & GROUP_MASK) << shift;
             if (group >= 0) {
-                // Versions of protobuf disagree about a tenth byte that is not 1, which nobody writes.
+                // Protobuf versions disagree on a tenth byte other than 1, which no encoder produces.
                 return shift == Long.SIZE - 1 && group != 1 ? unexpected() : value;
             }
         }

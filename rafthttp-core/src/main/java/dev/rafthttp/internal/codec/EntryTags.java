@@ -2,7 +2,7 @@ package dev.rafthttp.internal.codec;
 
 import dev.rafthttp.raftpb.Entry;
 
-/** The byte before each field of an encoded Entry: the field's number and its wire type. */
+/** Protobuf tags (field number and wire type) of the Entry fields. */
 final class EntryTags {
     static final byte TYPE = Entry.TYPE_FIELD_NUMBER << 3;
     static final byte TERM = Entry.TERM_FIELD_NUMBER << 3;

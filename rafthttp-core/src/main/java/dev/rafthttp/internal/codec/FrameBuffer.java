@@ -28,22 +28,21 @@ import org.jspecify.annotations.Nullable;
  * <p>The writer encodes frames, writes the pieces from {@link #next} until there are none, and calls {@link #clear}.
  */
 public final class FrameBuffer {
-    /** The size of an array. Jetty's pool keeps no larger buffers, so one write should not carry more. */
+    /** Size of a pooled array. Matches the largest buffer in Jetty's pool. */
     static final int ARRAY_BYTES = 64 << 10;
 
-    /** The size at which a batch should be written. It leaves room, so that the last frame rarely needs another write. */
+    /** Target batch size. The headroom means that the last frame rarely needs a second write. */
     public static final int BATCH_BYTES = ARRAY_BYTES - (4 << 10);
 
     /**
-     * Data of this size or more is taken by reference. A reference costs two more writes: one for the data, and one for
-     * the bytes before it. On a loopback socket, copying an entry of 16 KiB takes a fifth less CPU than a reference.
-     * For 32 KiB both take the same.
+     * Data of at least this size is referenced instead of copied. A reference costs two extra writes: one for the data
+     * and one for the preceding bytes. On loopback, copying uses 20% less CPU at 16 KiB and breaks even at 32 KiB.
      */
     static final int REFERENCE_BYTES = 32 << 10;
 
     /**
-     * The largest piece. Before each write, the JDK copies a heap buffer to a direct buffer of the same size. If the
-     * socket does not take everything, the JDK copies the rest again. Small pieces keep both copies cheap.
+     * Maximum size of one write. The JDK copies a heap buffer to a direct buffer before each write, and copies the
+     * remainder again after a partial write. Small pieces keep both copies cheap.
      */
     static final int PIECE_BYTES = 128 << 10;
 
@@ -52,18 +51,16 @@ public final class FrameBuffer {
 
     private static final byte[] NO_ARRAY = {};
 
-    /**
-     * The most views of one array that are kept. A batch of large data needs one view for the bytes before each data.
-     */
+    /** Maximum cached views per array. A batch needs one view for the bytes that precede each referenced buffer. */
     private static final int MOST_KEPT_VIEWS = 64;
 
     /**
-     * The most bytes that an Entry takes without its data: 3 × (1 + 10) for the numbers, 1 + 5 for the data's key and
+     * Upper bound on the size of an Entry without its data: 3 × (1 + 10) for the integers, 1 + 5 for the data's tag and
      * length.
      */
     private static final int ENTRY_HEADER_BYTES = 64;
 
-    /** The size of protobuf's own buffer. A heartbeat or a vote fits into it. */
+    /** Size of protobuf's internal buffer. Large enough for a heartbeat or a vote. */
     private static final int MESSAGE_BYTES = 256;
 
     private static final int MAX_VARINT_BYTES = 10;
@@ -75,8 +72,7 @@ public final class FrameBuffer {
 
     private final List<Page> pages = new ArrayList<>();
 
-    // The page that is being filled, its array, the end of what was put, and the start of what is not in a segment yet.
-    /** The array of the last page, the end of its content, and the start of the content that is not in a segment. */
+    /** The current page's array, its write position, and the start of its unsealed content. */
     private byte[] array = NO_ARRAY;
 
     private int position;
@@ -85,23 +81,20 @@ public final class FrameBuffer {
 
     private final ArrayDeque<ByteBuffer> segments = new ArrayDeque<>();
 
-    /** Bytes put before the segment that begins at {@link #segmentStart}. */
+    /** Total size of the sealed segments. */
     private long sealedBytes;
 
-    // A segment above the size of a piece, while its pieces are taken.
+    // The segment that is currently being split into pieces.
     private @Nullable ByteBuffer large;
     private int largeAt;
     private int largeEnd;
 
-    /**
-     * Writes whole messages into the arrays. There is one for all arrays, because a stream over an array cannot be
-     * rewound.
-     */
+    /** Serializes messages into the pages. Backed by an OutputStream, because an array-backed one cannot be reused. */
     private final CodedOutputStream messages = CodedOutputStream.newInstance(new Copies(), MESSAGE_BYTES);
 
     private final ByteOutput dataOutput = new Data();
 
-    /** Bytes put since the last {@link #clear}. */
+    /** Returns the number of bytes added since the last {@link #clear}. */
     public long size() {
         return sealedBytes + position - segmentStart;
     }
@@ -111,13 +104,13 @@ public final class FrameBuffer {
         array[position++] = (byte) value;
     }
 
-    /** Puts an unsigned varint, as protobuf writes it. */
+    /** Appends an unsigned protobuf varint. */
     void putVarint(long value) {
         ensureCapacity(MAX_VARINT_BYTES);
         position = putVarint(array, position, value);
     }
 
-    /** Puts a u64, big-endian. */
+    /** Appends a big-endian u64. */
     public void putLong(long value) {
         ensureCapacity(Long.BYTES);
         U64.set(array, position, value);
@@ -139,13 +132,13 @@ public final class FrameBuffer {
     }
 
     /**
-     * Puts an entry in the same form as the generated code writes, but takes large data by reference.
+     * Appends an entry with the same encoding as the generated code, but references large data instead of copying it.
      *
      * @param size {@link Entry#getSerializedSize}
      */
     void putEntry(Entry entry, int size) {
         ensureCapacity(size < REFERENCE_BYTES ? size : ENTRY_HEADER_BYTES);
-        // In local variables, which the compiler keeps in registers.
+        // Local copies, which the JIT can keep in registers.
         byte[] to = array;
         int at = position;
         if (entry.hasType()) {
@@ -169,15 +162,15 @@ public final class FrameBuffer {
     }
 
     /**
-     * Nearly all entries share one empty set of unknown fields. Comparing references is enough, and to ask the set
-     * whether it is empty would take longer than writing the entry's other fields.
+     * Nearly all entries share the empty set of unknown fields. Calling {@code isEmpty} on it would cost more than
+     * encoding the other fields.
      */
     @SuppressWarnings("ReferenceEquality")
     private static boolean mayHaveUnknownFields(Entry entry) {
         return entry.getUnknownFields() != UnknownFieldSet.getDefaultInstance();
     }
 
-    /** Puts a tag and a varint, and returns the index behind them. */
+    /** Writes a tag and a varint, and returns the next index. */
     private static int putField(byte[] to, int from, byte tag, long value) {
         to[from] = tag;
         return putVarint(to, from + 1, value);
@@ -210,8 +203,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * Takes the next piece to write, in order; null when all have been taken. The piece is valid until the next call.
-     * After the first call, nothing may be put until {@link #clear}.
+     * Returns the next piece to write, or null if there are no more. The piece is valid until the next call. After the
+     * first call, nothing may be appended until {@link #clear}.
      */
     public @Nullable ByteBuffer next() {
         if (large == null) {
@@ -230,7 +223,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * The segment's own buffer, with new bounds. The piece before has been written, so its buffer can be used again.
+     * Returns the segment with its bounds set to the next piece. Reuse is safe because the previous piece has been
+     * written.
      */
     private ByteBuffer nextOf(ByteBuffer segment) {
         int from = largeAt;
@@ -241,7 +235,10 @@ public final class FrameBuffer {
         return segment.limit(largeAt).position(from);
     }
 
-    /** The bytes in the array that is being filled. Most batches have no other piece. Null if they have been taken. */
+    /**
+     * Returns the unsealed bytes of the current page, or null if there are none. This is the only piece of most
+     * batches.
+     */
     private @Nullable ByteBuffer lastPiece() {
         sealSegment();
         return segments.poll();
@@ -267,7 +264,7 @@ public final class FrameBuffer {
         segmentStart = 0;
     }
 
-    /** Makes sure that the next {@code bytes}, {@link #ARRAY_BYTES} at the most, fit into the array. */
+    /** Ensures that the current array has room for {@code bytes}, which must not exceed {@link #ARRAY_BYTES}. */
     private void ensureCapacity(int bytes) {
         if (array.length - position < bytes) {
             sealSegment();
@@ -308,7 +305,7 @@ public final class FrameBuffer {
         position += length;
     }
 
-    /** An array, and views of it. Both are used again for every batch. */
+    /** A pooled array and its reusable views. */
     private static final class Page {
         final byte[] bytes = new byte[ARRAY_BYTES];
         private final List<ByteBuffer> views = new ArrayList<>(1);
@@ -328,8 +325,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * Receives what protobuf writes. Its own buffer is small, so a large array belongs to an immutable {@link ByteString}
-     * and can be referenced.
+     * Receives protobuf's output. Protobuf's internal buffer is small, so any large array belongs to an immutable
+     * {@link ByteString} and can safely be referenced.
      */
     private final class Copies extends OutputStream {
         @Override
@@ -344,8 +341,8 @@ public final class FrameBuffer {
     }
 
     /**
-     * Takes large data by reference. Data that was concatenated may consist of many small parts. Those are copied,
-     * because a write for each would cost more.
+     * References large data. Small fragments of a concatenated ByteString are copied, which is cheaper than one write
+     * each.
      */
     private final class Data extends ByteOutput {
         @Override

@@ -5,8 +5,8 @@ import dev.rafthttp.raftpb.Message;
 import java.nio.ByteBuffer;
 
 /**
- * Reads the frames of one inbound stream, in the stream's format. The input may be cut anywhere. Stateful: one instance
- * belongs to one stream, and to the thread that reads that stream.
+ * Incrementally decodes the frames of one inbound stream. The input may be split anywhere. Stateful, and confined to
+ * the thread that reads the stream.
  */
 public interface FrameDecoder extends AutoCloseable {
 
@@ -24,44 +24,43 @@ public interface FrameDecoder extends AutoCloseable {
      */
     void decode(ByteBuffer in, FrameSink out);
 
-    /** Whether the stream may end here, because the last byte was the end of a frame. */
+    /** Returns whether the consumed input ends with a complete frame. */
     boolean isAtFrameBoundary();
 
-    /** Bytes consumed so far. Within a call of the sink, this is the end of the frame that the sink is given. */
+    /** Returns the number of bytes consumed. During a sink callback, this is the end of the current frame. */
     long offset();
 
     /** Releases buffers and native memory. May be called by any thread, even during {@link #decode}. */
     @Override
     default void close() {}
 
-    /** Where decoded frames go. */
+    /** Receives decoded frames. */
     interface FrameSink {
         /**
-         * Takes a message.
+         * Receives a message.
          *
-         * @param encodedBytes the size of its frame on the wire
-         * @return whether to continue. If false, nothing more is decoded in this call
+         * @param encodedBytes the frame size on the wire
+         * @return false to pause decoding
          */
         boolean message(Message message, int encodedBytes);
 
         /**
-         * Takes a message of a group, as {@link #message} does. Only {@link GroupDecoder} calls it.
+         * Like {@link #message}, for a group message. Called only by {@link GroupDecoder}.
          *
-         * @param encodedBytes the size of its frame without the prefix; 0 for a repeated heartbeat
+         * @param encodedBytes the frame size without the group prefix; 0 for a repeated heartbeat
          */
         default boolean envelope(Envelope envelope, int encodedBytes) {
             throw new UnsupportedOperationException(getClass().getName() + " takes no groups");
         }
 
-        /** Takes a link heartbeat. */
         void linkHeartbeat();
 
-        /** Asks whether the current frame may occupy this much heap in total. */
+        /** Reserves heap for the current frame. Returns false to pause decoding. */
         default boolean reserve(long totalBytes) {
             return true;
         }
 
-        /** Asks whether the current thread may do work that takes long, such as parsing a large message. */
+        /** Returns whether the current thread may do slow work, such as parsing a large message. */
         default boolean allowLongStep() {
             return true;
         }

@@ -4,10 +4,10 @@ import dev.rafthttp.internal.memory.MemoryBudget;
 import dev.rafthttp.internal.memory.MessageSize;
 
 /**
- * The largest frame that a decoder accepts, and that an encoder therefore writes.
+ * The frame size limit, shared by encoders and decoders.
  *
- * @param maxFrameBytes the largest message in one frame, and the most bytes that the entries of an AppEntries frame may
- *     take with their lengths. From 1 byte to 1 GiB, which still fits into an array and into protobuf's sizes
+ * @param maxFrameBytes the maximum size of a message, or of the length-prefixed entries of an AppEntries frame. From 1
+ *     byte to 1 GiB, which fits in an array and in protobuf's int sizes
  */
 public record FrameLimits(int maxFrameBytes) {
     /** The default limit for this heap. */

@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stream in which {@link GroupFrames} stand between ordinary frames. Its table grows with the slots that the writer binds, up
- * to a limit. A repeated heartbeat allocates nothing.
+ * Decodes a stream that interleaves {@link GroupFrames} with ordinary frames. The slot table grows, up to a limit, as
+ * the writer binds slots. Repeated heartbeats are delivered without allocation.
  */
 public final class GroupDecoder implements FrameDecoder {
     private static final int VARINT_BITS = 7;
@@ -31,14 +31,14 @@ public final class GroupDecoder implements FrameDecoder {
     private long varint;
     private int shift;
 
-    // Of the current frame.
+    // State of the current frame.
     private int type;
     private int number;
     private int repeatsLeft;
     private int runLeft;
 
     private enum Expected {
-        /** The first byte of any frame, or the rest of an ordinary one of no group. */
+        /** The first byte of any frame, or the rest of an ungrouped frame. */
         TYPE,
         SLOT,
         GROUP,
@@ -46,7 +46,7 @@ public final class GroupDecoder implements FrameDecoder {
         REPEAT_COUNT,
         RUN,
         RUN_LENGTH,
-        /** No input: the messages of a run are being given to the sink. */
+        /** No input is needed: a run of repeated heartbeats is being delivered. */
         REPEATS
     }
 
@@ -61,10 +61,8 @@ public final class GroupDecoder implements FrameDecoder {
     }
 
     /**
-     * Begins with an empty table.
-     *
-     * @param frames reads the stream's ordinary frames, and is closed with this decoder
-     * @param sender the member that writes
+     * @param frames decodes the ordinary frames; closed with this decoder
+     * @param sender the member that writes the stream
      */
     public GroupDecoder(AbstractFrameDecoder frames, MemberId sender, int maxSlots) {
         this.frames = frames;
@@ -78,7 +76,7 @@ public final class GroupDecoder implements FrameDecoder {
         frames.decode(in, enveloping, this);
     }
 
-    /** As {@link AbstractFrameDecoder#step}. */
+    /** See {@link AbstractFrameDecoder#step}. */
     boolean step() {
         return switch (expected) {
             case TYPE -> type();
@@ -192,7 +190,7 @@ public final class GroupDecoder implements FrameDecoder {
         return new CorruptFrameException(offset() - 1, what);
     }
 
-    /** Puts the message of an ordinary frame into an envelope, if a group is selected. */
+    /** Wraps a decoded message in an envelope if a group is selected. */
     private final class Enveloping implements FrameSink {
         @Override
         public boolean message(Message message, int encodedBytes) {

@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the messages of groups as {@link GroupFrames}, between the ordinary frames of a stream. Repeated heartbeats are collected
- * until {@link #flush}, so that all of a batch share one frame. Belongs to the thread that writes the stream.
+ * Encodes group messages as {@link GroupFrames}, interleaved with the ordinary frames of a stream. Repeated heartbeats
+ * are deferred until {@link #flush}, so that a batch needs only one frame for them. Confined to the stream's writer.
  */
 public final class GroupEncoder {
     private final FrameEncoder frames;
@@ -19,10 +19,10 @@ public final class GroupEncoder {
     private final List<Slot> slots = new ArrayList<>();
     private final Map<Long, Slot> byGroup = new HashMap<>();
 
-    /** The slots with repeats that have not been written. */
+    /** Slots with pending repeats. */
     private final BitSet repeated = new BitSet();
 
-    /** Picks the slot that is given up. If more groups than slots take turns, the least recently used would never be hit. */
+    /** Picks the slot to evict. LRU would always miss when more groups than slots send in rotation. */
     private final SplittableRandom victims = new SplittableRandom(0);
 
     private static final class Slot {
@@ -39,17 +39,15 @@ public final class GroupEncoder {
     }
 
     /**
-     * Begins with an empty table.
-     *
-     * @param frames writes the stream's ordinary frames
-     * @param maxSlots the size of the reader's table, 1 or more
+     * @param frames encodes the ordinary frames
+     * @param maxSlots the size of the reader's slot table, at least 1
      */
     public GroupEncoder(FrameEncoder frames, int maxSlots) {
         this.frames = frames;
         this.maxSlots = Math.min(maxSlots, GroupFrames.MAX_SLOTS);
     }
 
-    /** Appends a message of a group, or notes it for the next {@link #flush} if it repeats the last heartbeat. */
+    /** Appends a group message. A repeat of the group's last heartbeat is deferred until {@link #flush}. */
     public void encode(long group, Message message, FrameBuffer out) {
         Slot slot = byGroup.get(group);
         if (slot == null) {
@@ -95,7 +93,7 @@ public final class GroupEncoder {
         return slot;
     }
 
-    /** Appends the repeats that have been noted. To be called at the end of each batch. */
+    /** Appends the pending repeats. Must be called at the end of each batch. */
     public void flush(FrameBuffer out) {
         while (!repeated.isEmpty()) {
             out.putByte(GroupFrames.REPEAT);

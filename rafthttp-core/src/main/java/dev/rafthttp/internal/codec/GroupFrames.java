@@ -4,33 +4,34 @@ import dev.rafthttp.raftpb.Message;
 import dev.rafthttp.raftpb.MessageType;
 
 /**
- * What the extension {@code groups} adds to both kinds of streams; "Groups" in docs/reference/protocol.md. Both ends keep a table of
- * slots, each with the state of one group. The writer decides which group has which. Integers are varints.
+ * Frame types that the {@code groups} extension adds to both stream formats. See "Groups" in
+ * docs/reference/protocol.md. Both ends keep a table of slots, each holding the state of one group. The writer assigns
+ * the slots. Integers are varints.
  *
  * <table>
  * <caption>Frames</caption>
- * <tr><td>bind</td><td>{@code 10}, slot, group: the slot is this group's from now on, with a new state</td></tr>
+ * <tr><td>bind</td><td>{@code 10}, slot, group: assigns the slot to the group and resets its state</td></tr>
  * <tr><td>select</td><td>{@code 11}, slot, then an ordinary frame with a message of the slot's group</td></tr>
- * <tr><td>keep</td><td>{@code 12}: as select, for a heartbeat or response that the slot remembers</td></tr>
- * <tr><td>repeat</td><td>{@code 13}, number of slots, then ascending runs of slots whose remembered message comes again</td></tr>
+ * <tr><td>keep</td><td>{@code 12}: like select, and caches the heartbeat or response in the slot</td></tr>
+ * <tr><td>repeat</td><td>{@code 13}, slot count, then ascending runs of slots whose cached message repeats</td></tr>
  * </table>
  */
 public final class GroupFrames {
-    /** The most slots that a table may have. */
+    /** Maximum size of a slot table. */
     public static final int MAX_SLOTS = 1 << 16;
 
-    // No ordinary frame of either stream begins with one of these bytes, unless it is larger than any limit.
+    // These bytes cannot start an ordinary frame in either format, unless its length exceeds every limit.
     static final int BIND = 0x10;
     static final int SELECT = 0x11;
     static final int KEEP = 0x12;
     static final int REPEAT = 0x13;
 
-    /** The largest message that a slot remembers. */
+    /** Maximum size of a cached heartbeat. */
     static final int MAX_KEPT_BYTES = 128;
 
     private GroupFrames() {}
 
-    /** Whether a type is that of a heartbeat or its response. */
+    /** Returns whether the type is MsgHeartbeat or MsgHeartbeatResp. */
     public static boolean isHeartbeat(MessageType type) {
         return type == MessageType.MsgHeartbeat || type == MessageType.MsgHeartbeatResp;
     }

@@ -12,7 +12,7 @@ import dev.rafthttp.raftpb.SnapshotMetadata;
  * <p>A link heartbeat is a Message {@code {type MsgHeartbeat, from 0, to 0}}.
  */
 public final class MessageEncoder implements FrameEncoder {
-    // WIRE: byte for byte etcd's, which writes every scalar and an empty snapshot.
+    // WIRE: byte-identical to etcd's, which encodes every scalar field and an empty snapshot.
     private static final Message LINK_HEARTBEAT = Message.newBuilder()
             .setType(MessageType.MsgHeartbeat)
             .setTo(0)
@@ -42,7 +42,7 @@ public final class MessageEncoder implements FrameEncoder {
         encode(LINK_HEARTBEAT, out);
     }
 
-    /** Whether a message read from the stream is a link heartbeat, which Raft does not see. */
+    /** Returns whether a decoded message is a link heartbeat, which is not delivered to Raft. */
     static boolean isLinkHeartbeat(Message message) {
         return message.getType() == MessageType.MsgHeartbeat && message.getFrom() == 0 && message.getTo() == 0;
     }

@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the msgappv2 stream, whose frames {@link MsgAppV2Encoder} describes; etcd's {@code msgAppV2Decoder}. From an
- * AppEntries frame it restores the original MsgApp.
+ * Decodes the msgappv2 stream and reconstructs MsgApp messages from AppEntries frames; etcd's {@code msgAppV2Decoder}.
+ * See {@link MsgAppV2Encoder} for the format.
  */
 public final class MsgAppV2Decoder extends AbstractFrameDecoder {
-    /** A list that has grown beyond this, for a frame with very many entries, is not used again. */
+    /** The entry list is discarded instead of reused once it has grown beyond this size. */
     private static final int KEPT_ENTRIES = 1 << 14;
 
     private final AppendState own;
@@ -22,14 +22,14 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     private final Message.Builder message = Message.newBuilder();
     private final EntryReader entryReader = new EntryReader();
 
-    /** For entries that {@link EntryReader} does not read, and for those of which only a part has arrived. */
+    /** Fallback for entries that are split across reads or that {@link EntryReader} does not support. */
     private final Entry.Builder entry = Entry.newBuilder();
 
     private List<Entry> entries = new ArrayList<>();
     private Expected expected = Expected.TYPE;
     private int length;
 
-    // Of the current AppEntries frame.
+    // State of the current AppEntries frame.
     private long entryCount;
     private long entryBytes;
 
@@ -45,8 +45,8 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
     }
 
     /**
-     * @param local the ID of the member that reads
-     * @param remote the ID of the member that writes
+     * @param local the reader's member ID
+     * @param remote the writer's member ID
      */
     public MsgAppV2Decoder(long local, long remote, FrameLimits limits) {
         super(limits);
@@ -95,7 +95,7 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
         return true;
     }
 
-    /** Reads entries for as long as they are ordinary and whole, in one step, because a frame may have many. */
+    /** Fast path: reads consecutive complete, canonically encoded entries in a single step. */
     private boolean entries(FrameSink out) {
         while (expected == Expected.ENTRY_LENGTH) {
             if (!hasLong()) {
@@ -137,7 +137,7 @@ public final class MsgAppV2Decoder extends AbstractFrameDecoder {
             return false;
         }
         AppendState state = stateOr(own);
-        // All entries at once, so that the message's list has exactly the right size.
+        // Add all entries at once, so that the list is allocated at its exact size.
         message.setType(MessageType.MsgApp)
                 .setFrom(state.from)
                 .setTo(state.to)

@@ -27,9 +27,9 @@ public final class MsgAppV2Encoder implements FrameEncoder {
     private final int maxFrameBytes;
 
     /**
-     * @param local the ID of the member that writes
-     * @param remote the ID of the member that reads
-     * @param limits the largest frame that the reading member accepts
+     * @param local the writer's member ID
+     * @param remote the reader's member ID
+     * @param limits the reader's frame size limit
      */
     public MsgAppV2Encoder(long local, long remote, FrameLimits limits) {
         this.own = new AppendState(local, remote);
@@ -41,7 +41,7 @@ public final class MsgAppV2Encoder implements FrameEncoder {
         encode(message, own, out);
     }
 
-    /** Appends the frame of a message that follows a state, and updates that. */
+    /** Encodes a message relative to {@code state}, and updates the state. */
     void encode(Message message, AppendState state, FrameBuffer out) {
         if (continues(state, message) && isCarriedByAppEntries(message) && fitsAppEntries(message)) {
             encodeAppEntries(message, out);
@@ -95,7 +95,7 @@ public final class MsgAppV2Encoder implements FrameEncoder {
                 && hasNoParts(message);
     }
 
-    /** Whether a message has no responses, snapshot or unknown fields. */
+    /** Returns whether a message has no responses, snapshot or unknown fields. */
     static boolean hasNoParts(Message message) {
         return message.getResponsesCount() == 0
                 && message.getUnknownFields().getSerializedSize() == 0
@@ -103,16 +103,15 @@ public final class MsgAppV2Encoder implements FrameEncoder {
     }
 
     /**
-     * Whether the AppEntries frame is certainly within the limit. It takes 8 bytes for an entry's length where a
-     * Message takes 2 to 6. With very many small entries the frame may therefore be above the limit although the
-     * message is not. Then the message is sent whole.
+     * Returns whether the AppEntries frame is guaranteed to fit the limit. It uses 8 bytes per entry length where
+     * protobuf uses 2 to 6, so with many small entries the frame can exceed the limit although the message does not.
      */
     private boolean fitsAppEntries(Message message) {
         long atMost = message.getSerializedSize() + (long) Long.BYTES * message.getEntriesCount();
         return atMost <= maxFrameBytes;
     }
 
-    // WIRE: etcd up to 3.5 puts an empty snapshot into every message. It means the same as no snapshot.
+    // WIRE: etcd up to 3.5 includes an empty snapshot in every message, which is equivalent to no snapshot.
 
     private static boolean isEmpty(Snapshot snapshot) {
         return snapshot.getData().isEmpty()

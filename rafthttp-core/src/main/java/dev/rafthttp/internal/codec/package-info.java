@@ -1,4 +1,4 @@
-/** The two formats of streams, msgappv2 and message. Converts between bytes and {@code raftpb.Message}, without threads or I/O. */
+/** Encoders and decoders for the msgappv2 and message stream formats. This package uses no threads or I/O. */
 @NullMarked
 package dev.rafthttp.internal.codec;
 

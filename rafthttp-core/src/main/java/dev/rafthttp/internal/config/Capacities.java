@@ -1,14 +1,13 @@
 package dev.rafthttp.internal.config;
 
 /**
- * How many things a transport queues or does at a time. Not a setting: only tests use other values, to reach the
- * bounds quickly.
+ * Queue and concurrency limits of a transport. Not configurable; tests lower them to reach the limits quickly.
  *
- * @param queueMessages messages in the queue of one lane to one peer
- * @param pipelineInFlight concurrent posts to one peer
- * @param pipelineQueue messages that wait to be posted to one peer
- * @param concurrentSnapshots snapshots that are sent to one peer at a time
- * @param maxRemotes unknown members that may introduce themselves
+ * @param queueMessages maximum queued messages per lane and peer
+ * @param pipelineInFlight maximum concurrent posts per peer
+ * @param pipelineQueue maximum messages waiting to be posted per peer
+ * @param concurrentSnapshots maximum concurrent snapshot transfers per peer
+ * @param maxRemotes maximum number of unknown members accepted as remotes
  */
 public record Capacities(
         int queueMessages, int pipelineInFlight, int pipelineQueue, int concurrentSnapshots, int maxRemotes) {

@@ -46,24 +46,24 @@ public record Timers(
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(3);
 
     /**
-     * The pauses between dials.
+     * Delays between dials.
      *
-     * @param min first pause of a push stream's jittered exponential backoff
-     * @param max last pause of that backoff
-     * @param afterRejection after a rejection that is unlikely to change, such as by another cluster
-     * @param pull before a stream of etcd's dialect is dialed again
+     * @param min initial delay of a push stream's jittered exponential backoff
+     * @param max maximum delay of that backoff
+     * @param afterRejection delay after a rejection that is likely to persist, such as a cluster ID mismatch
+     * @param pull delay before redialing a stream in etcd's dialect
      */
     public record Redial(Duration min, Duration max, Duration afterRejection, Duration pull) {
         static final Redial DEFAULT =
                 new Redial(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofMillis(100));
     }
 
-    /** The stream timeout for an unreachable timeout: 5 s, or proportionally more if that timeout was raised. */
+    /** Returns the default stream timeout: 5 s, scaled up if the unreachable timeout exceeds its default. */
     public static Duration defaultStreamTimeout(Duration unreachableTimeout) {
         return atLeastDefault(unreachableTimeout).multipliedBy(10).dividedBy(3);
     }
 
-    /** Derives the intervals from the two timeouts, so that three signs of life fit into the shorter one. */
+    /** Derives the intervals so that three link heartbeats or acknowledgements fit within the shorter timeout. */
     public static Timers of(
             Duration unreachableTimeout,
             Duration streamTimeout,
@@ -71,7 +71,7 @@ public record Timers(
             Duration proxiedStreamAge,
             Duration closeTimeout,
             Duration slowDelay) {
-        // Never longer than by default, because the peer may have the default timeouts.
+        // Capped at the default, because the peer may use the default timeouts.
         Duration signOfLife = min(min(unreachableTimeout, streamTimeout), DEFAULT_UNREACHABLE_TIMEOUT)
                 .dividedBy(3);
         Duration dialTimeout =

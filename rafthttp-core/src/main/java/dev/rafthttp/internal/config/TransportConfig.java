@@ -46,7 +46,7 @@ public record TransportConfig(
         Optional<Executor> executor,
         Optional<ScheduledExecutorService> scheduler) {
 
-    /** An application's own TLS context, and whether peers that dial need a certificate. */
+    /** An application-provided TLS context, and whether it requires client certificates. */
     public record TlsContext(SSLContext context, boolean clientCertAuth) {}
 
     /** Returns whether this member has TLS settings, for listening or for dialing. */
@@ -54,7 +54,7 @@ public record TransportConfig(
         return tls.isPresent() || tlsContext.isPresent();
     }
 
-    /** Whether messages are accepted only from peers that have a certificate. */
+    /** Returns whether peers must present a client certificate. */
     public boolean requiresCertificates() {
         return tls.map(PeerTls::clientCertAuth).orElse(false)
                 || tlsContext.map(TlsContext::clientCertAuth).orElse(false);

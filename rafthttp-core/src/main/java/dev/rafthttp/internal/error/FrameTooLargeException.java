@@ -2,10 +2,7 @@ package dev.rafthttp.internal.error;
 
 import dev.rafthttp.RaftTransportException;
 
-/**
- * A frame, message or body is larger than its limit, or would be after it is decoded. The stream that brought it is
- * closed.
- */
+/** Thrown when the encoded or decoded size of a frame, message or body exceeds its limit. The stream is closed. */
 public final class FrameTooLargeException extends RaftTransportException {
 
     public FrameTooLargeException(String message) {

@@ -2,7 +2,7 @@ package dev.rafthttp.internal.error;
 
 import dev.rafthttp.RaftTransportException;
 
-/** This member and the peer cannot work together: incompatible versions, dialects or checksum support. */
+/** Thrown when the peer's version, dialect or checksum support is incompatible with this member's. */
 public final class IncompatibleVersionException extends RaftTransportException {
 
     public IncompatibleVersionException(String message) {

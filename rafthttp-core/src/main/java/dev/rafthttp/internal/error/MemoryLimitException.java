@@ -2,10 +2,7 @@ package dev.rafthttp.internal.error;
 
 import dev.rafthttp.RaftTransportException;
 
-/**
- * Everything that is being received already takes all the memory that it may. The stream or post that needed more is
- * ended. It may succeed later.
- */
+/** Thrown when the memory budget is exhausted. The affected stream or post is aborted; a retry may succeed. */
 public final class MemoryLimitException extends RaftTransportException {
 
     public MemoryLimitException(String message) {

@@ -3,7 +3,7 @@ package dev.rafthttp.internal.error;
 import dev.rafthttp.RaftTransportException;
 import org.jspecify.annotations.Nullable;
 
-/** The peer cannot be reached now: it refuses connections, responds with an error, or is silent. */
+/** Thrown when a peer refuses connections, responds with an error, or times out. */
 public final class PeerUnreachableException extends RaftTransportException {
 
     public PeerUnreachableException(String message) {

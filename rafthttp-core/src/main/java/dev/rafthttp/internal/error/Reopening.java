@@ -1,11 +1,10 @@
 package dev.rafthttp.internal.error;
 
 /**
- * Why a stream has closed that is about to be opened again, with newer certificates. It is no failure, and is never
- * thrown. A relay may keep the other half open meanwhile. The next stream is likely, but not certain.
+ * The close cause of a stream that ended gracefully and is expected to reopen, for example with new certificates. It is
+ * not a failure and is never thrown. A relay may keep the other half of the stream open in the meantime.
  */
 public final class Reopening extends RuntimeException {
-    /** Has no stack trace. */
     public Reopening() {
         super("the stream is opened again", null, false, false);
     }

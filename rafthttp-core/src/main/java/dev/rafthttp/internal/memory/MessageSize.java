@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * a JVM with compressed references.
  */
 public final class MessageSize {
-    /** The heap that does not count toward the size, so that hundreds of tiny entries add nothing to it. */
+    /** Heap that is exempt from the size, so that a few hundred tiny entries do not inflate it. */
     public static final int HEAP_ALLOWANCE = 64 << 10;
 
     /** An Entry, and its place in a list that has grown by half each time. */
@@ -42,22 +42,22 @@ public final class MessageSize {
     /** A ByteString, the header of its array, and padding; without the content. */
     public static final int DATA_BYTES = 56;
 
-    /** A set of unknown fields, and the tree that holds them. */
+    /** An UnknownFieldSet and its TreeMap. */
     private static final int UNKNOWN_SET_BYTES = 128;
 
-    /** An unknown field: a node of the tree, the field, its list, and a number. */
+    /** One unknown field: the tree node, the field, its list and a boxed number. */
     private static final int UNKNOWN_BYTES = 160;
 
-    /** An unknown field whose number occurred before: a place in that field's list. */
+    /** A further value of an unknown field, which only needs a list slot. */
     private static final int UNKNOWN_AGAIN_BYTES = 24;
 
-    /** Any other message, with its place in a list. */
+    /** Any other message, plus its list slot. */
     private static final int MESSAGE_BYTES = 200;
 
-    /** A number in a list that has grown. */
+    /** An element of a repeated integer field, including spare capacity. */
     private static final int NUMBER_BYTES = 16;
 
-    /** Protobuf's default limit. It refuses messages that are nested more deeply. */
+    /** Protobuf's default recursion limit. */
     private static final int MAX_DEPTH = 100;
 
     private static final Map<Descriptor, Type> TYPES = types();
@@ -92,7 +92,7 @@ public final class MessageSize {
         try {
             size.message(type, 0);
         } catch (IOException corrupt) {
-            // Protobuf stops here too, and says why.
+            // The protobuf parser will fail at the same point and report the error.
             return size.bytes;
         }
         return size.bytes;
@@ -173,13 +173,13 @@ public final class MessageSize {
     }
 
     /**
-     * A part that was parsed with aliasing, in a form that keeps no more memory than it is charged for. Protobuf discards all but
-     * the last of repeated values of a field, yet a single byte of data keeps the whole array.
+     * Returns a message that retains no more memory than it is charged for. Protobuf discards all but the last value of
+     * a duplicated field, yet with aliasing a single byte of data pins the whole input array.
      *
-     * @param encodedBytes the length of that array
-     * @return the same part, or a copy that does not refer to the array
+     * @param encodedBytes the length of the input array
+     * @return {@code parsed}, or a copy that does not reference the array
      */
-    @SuppressWarnings("unchecked") // a message's parser makes its own type
+    @SuppressWarnings("unchecked") // A message's parser returns the same type.
     public static <T extends com.google.protobuf.Message> T compact(T parsed, int encodedBytes) {
         if (encodedBytes <= 2 * MESSAGE_BYTES || encodedBytes - parsed.getSerializedSize() <= encodedBytes / 8) {
             return parsed;
@@ -218,13 +218,13 @@ public final class MessageSize {
                 nested(field.nested, depth);
             } else if (wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
                 int length = in.readRawVarint32();
-                // A packed number takes one byte or more.
+                // A packed number occupies at least one byte.
                 add(field.isNumbers ? (long) NUMBER_BYTES * Math.max(0, length) : DATA_BYTES);
                 in.skipRawBytes(length);
             } else {
                 long number = in.readRawVarint64();
                 if (field.values != null && !isKnown(field.values, number)) {
-                    // Protobuf keeps it as it keeps a field with an unknown number.
+                    // Protobuf stores an unknown enum value as an unknown field.
                     add(unknownBytes(tag, lastUnknown));
                     lastUnknown = tag;
                 } else if (field.isNumbers) {
@@ -278,8 +278,7 @@ public final class MessageSize {
     }
 
     /**
-     * A type of message. The index of a field is its number. The last element is null, and stands for all unknown
-     * fields.
+     * A message type, with its fields indexed by number. The last element is null and represents all unknown fields.
      */
     private static final class Type {
         private final int objectBytes;

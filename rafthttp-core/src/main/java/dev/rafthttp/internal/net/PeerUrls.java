@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * before a URL enters the Raft log, where an invalid one would fail on every member. Thread-safe.
  */
 public final class PeerUrls {
-    /** Not the path of a Unix socket, which may have an @ too. */
+    /** Excludes Unix socket paths, which may also contain an @. */
     private static final Pattern COLON_TO_END_OF_WORD = Pattern.compile("(?<!unix):\\S*");
 
     private static final Pattern WILDCARD = Pattern.compile("[0.]+|\\[[0:.]+]");
@@ -44,7 +44,7 @@ public final class PeerUrls {
                 .toList();
     }
 
-    /** The URL with its scheme in lower case. etcd accepts any case, and derives IDs from this form. */
+    /** Returns the URL with a lowercase scheme. etcd accepts any case and derives IDs from this form. */
     public static URI withLowerCaseScheme(URI url) {
         String scheme = url.getScheme();
         return scheme == null
@@ -59,8 +59,8 @@ public final class PeerUrls {
     }
 
     /**
-     * Replaces the user and password of a URL in a text by {@code xxxxx}, for errors and logs. The URL may be malformed,
-     * and a password may contain any character, so everything up to the last {@code @} goes.
+     * Replaces the credentials of a URL in {@code text} with {@code xxxxx}. The URL may be malformed and a password may
+     * contain any character, so everything up to the last {@code @} is redacted.
      */
     public static String redact(String text) {
         int at = text.lastIndexOf('@');
@@ -68,7 +68,7 @@ public final class PeerUrls {
         if (scheme >= 0 && scheme < at) {
             return text.substring(0, scheme + "://".length()) + "xxxxx" + text.substring(at);
         }
-        // Without a scheme. The pattern must not look for the @ itself: that would take quadratic time.
+        // No scheme. Matching the @ in the pattern itself would take quadratic time.
         Matcher rest = COLON_TO_END_OF_WORD.matcher(text).region(0, at + 1);
         while (rest.find()) {
             int length = rest.group().lastIndexOf('@');
@@ -79,7 +79,7 @@ public final class PeerUrls {
         return text;
     }
 
-    /** What is wrong with a URL, in a few words; empty if it can be a peer URL. */
+    /** Returns why a URL is not a valid peer URL, or empty if it is valid. */
     public static Optional<String> validationError(URI url) {
         if (!"http".equalsIgnoreCase(url.getScheme()) && !"https".equalsIgnoreCase(url.getScheme())) {
             return Optional.of("its scheme is neither http nor https");

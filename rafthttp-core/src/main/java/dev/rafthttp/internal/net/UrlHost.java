@@ -5,19 +5,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The host and port of a URL. Some hosts are valid for etcd and for resolvers, but {@link URI#getHost} does not
- * recognize them, because RFC 2396 forbids them: names with {@code _}, as containers have, and names whose last label
- * begins with a digit, such as {@code node.1}.
+ * The host and port of a URL. Accepts hosts that etcd and resolvers allow but {@link URI#getHost} rejects under RFC
+ * 2396: names with {@code _}, common for containers, and names whose last label starts with a digit, such as {@code
+ * node.1}.
  *
- * @param name a name or an IP address. IPv6 addresses are in brackets
- * @param port 0 to 65535, or -1 if there is none
+ * @param name a host name or IP address. IPv6 addresses are in brackets
+ * @param port 0 to 65535, or -1 if absent
  */
 public record UrlHost(String name, int port) {
 
-    /**
-     * An IP literal, as the host of a URL. No name has a colon. A name of only digits and dots is looked up like any
-     * other.
-     */
+    /** Matches an IP literal. Host names never contain a colon; other numeric strings are resolved as names. */
     private static final Pattern IP_ADDRESS =
             Pattern.compile("([0-9]{1,3}\\.){3}[0-9]{1,3}|\\[?[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[^]]*)?]?");
 
@@ -26,9 +23,9 @@ public record UrlHost(String name, int port) {
     private static final Pattern NAME_AND_PORT = Pattern.compile("([A-Za-z0-9_.-]+)(?::([0-9]{1,6}))?");
 
     /**
-     * Reads the host and port of a URL.
+     * Parses the host and port of a URL.
      *
-     * @throws IllegalArgumentException if there is no host, or a wrong one. The message says what is wrong
+     * @throws IllegalArgumentException if the host is missing or invalid, or the port is out of range
      */
     public static UrlHost of(URI url) {
         if (url.getHost() != null) {
@@ -53,7 +50,7 @@ public record UrlHost(String name, int port) {
         return new UrlHost(name, port);
     }
 
-    /** Whether the host of a URL is an IP address, and not a name. */
+    /** Returns whether a host is an IP literal. */
     public static boolean isLiteral(String host) {
         return IP_ADDRESS.matcher(host).matches();
     }

@@ -10,26 +10,29 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the acknowledgements of one push stream: how many messages have been taken from it.
+ * Writes the cumulative acknowledgements of one push stream.
  *
- * <p>No count is queued. The count is read when it is written, after the previous write has ended. A sender that does not read its
- * acknowledgements therefore holds up nothing and costs nothing.
+ * <p>Acknowledgements are not queued: the counters are read when the previous write completes. A sender that does not
+ * read its acknowledgements therefore blocks nothing and uses no memory.
  *
- * <p>Any thread may call it, except for {@link #tick}. The state belongs to the peer's mailbox.
+ * <p>Thread-safe, except for {@link #tick}. The peer's mailbox owns the state.
  */
 public final class AckWriter {
 
-    /** How many link heartbeats get an acknowledgement each in one write. More than these share the last acknowledgement. */
+    /** Maximum acknowledgements per write. Any further link heartbeats share the last one. */
     private static final int MAX_ACKS = 16;
 
-    /** On a quiet message stream, fewer messages than this wait for the next link heartbeat. Raft's heartbeats alone are fewer. */
+    /**
+     * On a quiet message stream, fewer messages than this are acknowledged with the next link heartbeat. Raft's
+     * heartbeats alone stay below this threshold.
+     */
     private static final int QUIET_MESSAGES = 8;
 
-    /** The body of the response. */
+    /** The response body. */
     @FunctionalInterface
     public interface Output {
 
-        /** As {@link StreamSink#write}. */
+        /** See {@link StreamSink#write}. */
         void write(ByteBuffer bytes, StreamSink.WriteCompletion completion);
     }
 
@@ -50,7 +53,7 @@ public final class AckWriter {
     private boolean broken;
     private boolean timerDue;
 
-    /** Ends the response; null unless that is still to be done. */
+    /** Completes the response; null until {@link #finish} is called. */
     private @Nullable Runnable complete;
 
     private long writtenNanos;
@@ -71,7 +74,7 @@ public final class AckWriter {
         this.clock = clock;
 
         this.flowingNanos = config.timers().ackInterval().toNanos() - Watchdog.periodNanos(config);
-        // On a quiet stream the response to the link heartbeat comes first, and this timer only stands in for it.
+        // On a quiet stream, link heartbeats normally trigger the acknowledgement, and this timer is only a fallback.
         long margin = extensions.isQuiet()
                 ? config.timers().ackIdleInterval().toNanos() / 5 * 2
                 : -Watchdog.periodNanos(config);
@@ -82,7 +85,7 @@ public final class AckWriter {
         this.writtenNanos = clock.nanoTime();
     }
 
-    /** Begins to write. The headers of the response must have been flushed. Call once. */
+    /** Starts writing. Call once, after the response headers have been flushed. */
     public void start() {
         mailbox.execute(() -> {
             started = true;
@@ -90,12 +93,12 @@ public final class AckWriter {
         });
     }
 
-    /** A link heartbeat has been read, which is acknowledged at once. */
+    /** Acknowledges a received link heartbeat immediately. */
     void signal() {
         flusher.signal();
     }
 
-    /** Writes an acknowledgement if the next tick would be too late for it. Called in the mailbox. */
+    /** Writes an acknowledgement if one falls due before the next tick. Called in the mailbox. */
     void tick(long nowNanos) {
         long interval = receiver.delivered() - writtenDelivered >= flowingMessages ? flowingNanos : idleNanos;
         if (nowNanos - writtenNanos >= interval || receiver.hasDroppedGroups()) {
@@ -105,9 +108,10 @@ public final class AckWriter {
     }
 
     /**
-     * Acknowledges the rest, and ends the response. The response is not used afterwards, because the container may reuse it.
+     * Writes the final acknowledgement and completes the response. The response is not accessed afterward, because the
+     * container may recycle it.
      *
-     * @param end ends the response
+     * @param end completes the response
      */
     public void finish(Runnable end) {
         mailbox.execute(() -> {
@@ -152,7 +156,7 @@ public final class AckWriter {
                 acks.putLong(delivered);
             }
         }
-        // A full list of groups is continued at once.
+        // If the list is full, more groups may be pending, so write again immediately.
         timerDue = now.droppedGroups().size() == Acknowledgement.MAX_DROPPED_GROUPS;
         ackedHeartbeats = heartbeats;
         writtenDelivered = delivered;
@@ -160,7 +164,7 @@ public final class AckWriter {
         try {
             output.write(hasGroups ? withGroups(acks.flip(), now) : acks.flip(), completion);
         } catch (RuntimeException | Error e) {
-            // The container has ended the request itself, because of its connection.
+            // The container has already aborted the request because the connection failed.
             completion.failed(e);
         }
     }
@@ -185,7 +189,7 @@ public final class AckWriter {
         public void failed(Throwable cause) {
             mailbox.execute(() -> {
                 broken = true;
-                // Queued first, so that the response is ended whatever the stream's owner throws.
+                // Queued first, so that the response is completed even if closing the stream throws.
                 mailbox.execute(flusher::resume);
                 receiver.close(
                         cause instanceof IOException

@@ -6,23 +6,22 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * What the receiver of a push stream has done with it so far.
+ * The cumulative counters that the receiver of a push stream reports to the sender.
  *
- * @param delivered messages that its Raft has taken, or that it has passed to a backlog
- * @param refused messages that it has rejected; 0 if it does not say
- * @param linkHeartbeats link heartbeats that it has read; 0 if it does not say
- * @param droppedGroups the groups whose backlogs have dropped messages since the previous acknowledgement
+ * @param delivered messages accepted by Raft or by a backlog
+ * @param refused messages rejected; 0 if not reported
+ * @param linkHeartbeats link heartbeats read; 0 if not reported
+ * @param droppedGroups groups whose backlogs have dropped messages since the previous acknowledgement
  */
 public record Acknowledgement(long delivered, long refused, long linkHeartbeats, List<Long> droppedGroups) {
-    /** The most groups that one acknowledgement lists. */
+    /** Maximum number of groups in one acknowledgement. */
     public static final int MAX_DROPPED_GROUPS = 4096;
 
-    /** An acknowledgement that lists no groups. */
     public Acknowledgement(long delivered, long refused, long linkHeartbeats) {
         this(delivered, refused, linkHeartbeats, List.of());
     }
 
-    /** The list of groups on the wire, without its length. */
+    /** Encodes the group list without its length prefix. */
     public ByteBuffer encodeGroups() {
         ByteBuffer out = ByteBuffer.allocate(droppedGroups.size() * Long.BYTES);
         droppedGroups.forEach(out::putLong);
@@ -30,9 +29,9 @@ public record Acknowledgement(long delivered, long refused, long linkHeartbeats,
     }
 
     /**
-     * Reads all remaining bytes as a list of groups.
+     * Decodes the remaining bytes as a group list.
      *
-     * @throws PeerUnreachableException if they are none
+     * @throws PeerUnreachableException if the list is malformed
      */
     public static List<Long> decodeGroups(ByteBuffer in) {
         if (in.remaining() % Long.BYTES != 0) {
@@ -43,7 +42,7 @@ public record Acknowledgement(long delivered, long refused, long linkHeartbeats,
         return LongStream.generate(in::getLong).limit(count).boxed().toList();
     }
 
-    /** @throws PeerUnreachableException if no list has that many groups */
+    /** @throws PeerUnreachableException if the count is out of range */
     static int checkedCount(int groups) {
         if (groups < 0 || groups > MAX_DROPPED_GROUPS) {
             throw new PeerUnreachableException("impossible acknowledgement: it lists "

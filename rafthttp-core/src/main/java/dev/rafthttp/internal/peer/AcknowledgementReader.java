@@ -4,7 +4,7 @@ import dev.rafthttp.internal.error.PeerUnreachableException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** Reads the return path of a push stream, in pieces of any size. Used by the reading thread only. */
+/** Incrementally decodes the acknowledgements of a push stream. Confined to the reading thread. */
 public final class AcknowledgementReader {
     private final Extensions extensions;
     private final Consumer<Acknowledgement> acknowledged;
@@ -23,9 +23,9 @@ public final class AcknowledgementReader {
     }
 
     /**
-     * Takes the next bytes.
+     * Consumes the next bytes of the response body.
      *
-     * @throws PeerUnreachableException if an acknowledgement is impossible. The stream must then be closed
+     * @throws PeerUnreachableException if an acknowledgement is invalid. The caller must then close the stream
      */
     public void read(ByteBuffer in) {
         while (in.hasRemaining()) {

@@ -3,26 +3,26 @@ package dev.rafthttp.internal.peer;
 import java.nio.ByteBuffer;
 
 /**
- * One finite post of a stream that does not pass as a single request; docs/reference/protocol.md, "Batches".
+ * A chunk of a stream, sent as one finite post. See "Batches" in docs/reference/protocol.md.
  *
- * @param offset how many bytes of the stream came before it
- * @param body the next bytes of the stream, which need not end with a frame. Belongs to whoever gets the batch
+ * @param offset the stream offset of the first byte
+ * @param body the bytes, which need not end at a frame boundary. Ownership passes to the recipient
  */
 public record Batch(long offset, Position position, ByteBuffer body) {
 
-    /** Where a batch stands in its stream. */
+    /** The position of a batch in its stream. */
     public enum Position {
         /** Opens the stream. */
         FIRST,
         MIDDLE,
-        /** Ends it properly. */
+        /** Closes the stream gracefully. */
         LAST
     }
 
     /**
-     * The receiver has the batch.
+     * Confirms the receipt of a batch.
      *
-     * @param isConsumed false if Raft applies backpressure. The sender then asks again, with an empty batch
+     * @param isConsumed false if Raft applies backpressure. The sender then polls with empty batches
      */
     public record Response(Acknowledgement acknowledgement, boolean isConsumed) {}
 }

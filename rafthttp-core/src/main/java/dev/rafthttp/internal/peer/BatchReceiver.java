@@ -12,18 +12,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the finite posts of a {@link BatchSender} together again, and feeds the stream's receiver. It keeps at most one batch.
+ * Reassembles the posts of a {@link BatchSender} into a stream. Buffers at most one batch.
  *
- * <p>A post gets its response when Raft has taken all that it completes. Under backpressure it gets one earlier, so that this member
- * still looks alive, and no proxy gives up.
+ * <p>The response to a post is sent once Raft has accepted all messages that the post completes. Under backpressure it
+ * is sent earlier, so that neither the sender nor a proxy times out.
  *
- * <p>Any thread. The state belongs to its own mailbox, which runs on the executor, because a batch may complete a large message.
+ * <p>Thread-safe. A dedicated mailbox owns the state. It runs on the executor, because a batch may complete a large
+ * message.
  */
 public final class BatchReceiver {
 
     private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
 
-    /** Responds to one post. Told once, in the mailbox. */
+    /** Responds to one post. Called once, in the mailbox. */
     public interface Responder {
 
         void respond(Batch.Response response);
@@ -37,7 +38,7 @@ public final class BatchReceiver {
     private final StreamReceiver receiver;
     private final Extensions extensions;
 
-    /** How many bytes of the stream have arrived. */
+    /** Number of stream bytes received. */
     private long offset;
 
     private final MemoryBudget memory;
@@ -45,7 +46,7 @@ public final class BatchReceiver {
     /** Charged to the budget. */
     private ByteBuffer unread = NO_BYTES;
 
-    /** Whether the receiver has stopped, and has not been offered the rest since. */
+    /** Whether the receiver has paused and has not consumed the remaining input yet. */
     private boolean paused;
 
     private @Nullable Throwable closeCause;
@@ -81,13 +82,13 @@ public final class BatchReceiver {
         return receiver.isClosed();
     }
 
-    /** Takes a batch, which may repeat earlier ones. */
+    /** Receives a batch, which may overlap earlier ones. */
     public void receive(Batch batch, Responder responder) {
         mailbox.executeLater(() -> take(batch, responder));
     }
 
     private void take(Batch batch, Responder responder) {
-        // An earlier post that still waits has been given up by its sender.
+        // If an earlier post is still waiting, its sender has abandoned it.
         respond();
         long end = batch.offset() + batch.body().remaining();
         boolean isLast = batch.position() == Batch.Position.LAST;

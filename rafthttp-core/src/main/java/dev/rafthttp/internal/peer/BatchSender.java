@@ -19,29 +19,31 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A push stream that goes as a series of finite posts, for proxies that do not let a long request pass. It is the same byte stream,
- * so the lane's encoder, order and acknowledgements stay as they are.
+ * Sends a push stream as a series of finite posts, for proxies that block streaming requests. The bytes are identical,
+ * so encoding, ordering and acknowledgements are unchanged.
  *
- * <p>One post is under way at a time, and what is written meanwhile gathers for the next. A post that fails is repeated; the
- * receiver knows by the offset what it has already.
+ * <p>One post is in flight at a time, and writes accumulate for the next one. A failed post is retried; the receiver
+ * deduplicates by offset.
  *
- * <p>Any thread. The state belongs to its own mailbox.
+ * <p>Thread-safe. A dedicated mailbox owns the state.
  */
 public final class BatchSender implements DialledStream, StreamSink {
 
-    /** The size of a batch follows the link, so that a slow one still brings an acknowledgement per second. */
+    /** The batch size adapts to the link, so that even a slow link yields one acknowledgement per second. */
     private static final int MIN_BYTES = 8 << 10;
 
     private static final int FIRST_BYTES = 16 << 10;
     private static final long QUICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
-    /** A proxy that reloads, or closes a kept connection, fails one post. After more, the peer is gone. */
+    /**
+     * A proxy reload or a closed keep-alive connection fails one post. Repeated failures mean that the peer is down.
+     */
     private static final int MAX_RETRIES = 3;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** Bounds the polling of a receiver that applies backpressure. Ours holds each poll for longer, so it adds no delay. */
+    /** Maximum polling interval under backpressure. Our receiver holds each poll for longer, so this adds no delay. */
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** Sends the batches of one stream. */
@@ -49,26 +51,26 @@ public final class BatchSender implements DialledStream, StreamSink {
     public interface Transport {
 
         /**
-         * Starts a post, without blocking.
+         * Starts a post without blocking.
          *
-         * @param outcome told once how it ended, on any thread
-         * @return aborts the post
+         * @param outcome notified once, on any thread
+         * @return a handle that aborts the post
          */
         Cancellable post(Batch batch, Outcome outcome);
     }
 
-    /** How a post ended. */
+    /** Receives the outcome of a post. */
     public interface Outcome {
 
-        /** The response to the first batch has named the stream's extensions. Told before {@link #responded}. */
+        /** Called with the extensions from the response to the first batch, before {@link #responded}. */
         void negotiated(Extensions extensions);
 
         void responded(Batch.Response response);
 
-        /** The peer itself has refused the batch. */
+        /** Called if the peer, rather than a proxy, rejected the batch. */
         void refused(RaftTransportException cause);
 
-        /** No response came from the peer. With {@link FrameTooLargeException}, a proxy limits the size of bodies. */
+        /** Called if the peer did not respond. A {@link FrameTooLargeException} indicates a proxy's body size limit. */
         void failed(RaftTransportException cause);
     }
 
@@ -80,10 +82,10 @@ public final class BatchSender implements DialledStream, StreamSink {
     private final Mailbox mailbox;
     private final Backoff polls;
 
-    /** What has been written, from {@link #offset} on. */
+    /** Unconfirmed bytes, starting at {@link #offset}. */
     private final Queue<byte[]> pending = new ArrayDeque<>();
 
-    /** How many bytes of the first array are before the offset. */
+    /** Confirmed bytes at the start of the first pending array. */
     private int skipped;
 
     private long pendingBytes;
@@ -102,7 +104,7 @@ public final class BatchSender implements DialledStream, StreamSink {
 
     private @Nullable Post underWay;
 
-    /** The write that is completed when few enough bytes are pending. */
+    /** The write to complete once the pending bytes fall below the batch size. */
     private @Nullable WriteCompletion waiting;
 
     public BatchSender(
@@ -180,7 +182,7 @@ public final class BatchSender implements DialledStream, StreamSink {
                     stream == null ? Position.FIRST : backpressure || bytes > 0 ? Position.MIDDLE : Position.LAST;
             new Post(position, bytes).start();
         }
-        // No more than the next batch gathers, or an urgent message would wait behind it.
+        // Buffer at most one further batch, to bound the delay of urgent messages.
         WriteCompletion written = waiting;
         if (written != null && pendingBytes - (underWay == null ? 0 : underWay.bytes) < batchBytes) {
             waiting = null;
@@ -313,7 +315,7 @@ public final class BatchSender implements DialledStream, StreamSink {
         } else if (stream == null || retries == MAX_RETRIES) {
             end(cause);
         } else {
-            // The same bytes, because the receiver may have them, and may apply backpressure.
+            // Resend the same bytes, because the receiver may already have them and be applying backpressure.
             startAfter(RETRY_NANOS * retries++, post, post.position, post.bytes);
         }
     }

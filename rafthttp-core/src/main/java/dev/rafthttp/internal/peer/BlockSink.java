@@ -15,11 +15,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps each piece of a stream into a block, and writes that to the stream's real sink. No piece waits for another. A large one is
- * compressed on the executor, because the caller is Raft's thread or one that all lanes share.
+ * Wraps each piece of a stream in a block and writes it to the underlying sink without buffering. Large pieces are
+ * compressed on the executor, because the caller is a Raft thread or a thread shared by all lanes.
  *
- * <p>One write at a time. Any thread may close it; the compressor is freed by whoever uses it last. It is the
- * user's code, so it is never called under the lock.
+ * <p>Supports one write at a time. Any thread may close the sink; the last thread to use the compressor frees it. The
+ * compressor is user code, so it is never called under the lock.
  */
 final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
     private final StreamSink sink;
@@ -29,7 +29,7 @@ final class BlockSink implements StreamSink, StreamSink.WriteCompletion {
     private final PeerStats stats;
     private final Lane lane;
 
-    // These belong to the write under way.
+    // State of the write in flight.
     private @Nullable WriteCompletion completion;
     private long writeStartNanos;
 

@@ -8,32 +8,35 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The network, as the dialers of one peer see it. The client module implements it over HTTP. No method blocks. */
+/**
+ * The network operations that the dialers of one peer need. Implemented over HTTP by the client module. No method
+ * blocks.
+ */
 public interface Connector {
 
     /**
-     * Makes a stream in the peer's dialect, which is not dialled yet.
+     * Creates an unopened stream in the peer's dialect.
      *
-     * @param turn in etcd's dialect, completed when the stream before this one has ended. Nothing is read before
+     * @param turn in etcd's dialect, completes when the previous stream has ended. Reading does not start until then
      */
     DialledStream newStream(StreamType type, URI url, DialledStream.Listener listener, CompletionStage<Void> turn);
 
-    /** Makes a push stream that goes as a series of finite posts. */
+    /** Creates a push stream that is sent as a series of finite posts. */
     DialledStream newBatches(StreamType type, URI url, DialledStream.Listener listener);
 
-    /** What becomes of a stream on its way to the peer. */
+    /** How the network path to the peer treats a streaming request. */
     enum Passage {
-        /** Its bytes pass in both directions, as they are written. */
+        /** Bytes are forwarded promptly in both directions. */
         CLEAR,
-        /** They pass, but much later than a finite request does. */
+        /** Bytes are forwarded, but much more slowly than for a finite request. */
         DELAYED,
-        /** They do not pass, although a finite request does. */
+        /** Streams are blocked, but finite requests succeed. */
         BLOCKED,
-        /** Nothing passes now. */
+        /** The peer is currently unreachable. */
         UNKNOWN
     }
 
-    /** Tries whether a stream would pass, without touching those that are open. The result is given once. */
+    /** Tests the path with a separate stream, and reports the result once. */
     void tryStream(URI url, Consumer<Passage> result);
 
     /** The certificates of both ends of a connection. Instances are equal if the certificates are. */
@@ -42,6 +45,8 @@ public interface Connector {
     /** Returns the certificates that a new connection would use; null without TLS. */
     @Nullable Certificates certificates(URI url);
 
-    /** Asks the peer, over a new connection, whether it accepts these certificates; the result is its refusal, if any. */
+    /**
+     * Checks over a new connection whether the peer accepts the current certificates. Reports the rejection, if any.
+     */
     void verifyCertificates(URI url, Consumer<Optional<RaftTransportException>> result);
 }

@@ -33,7 +33,7 @@ final class Dial {
     final boolean isBatched;
     final long startNanos;
 
-    /** Completed when the lane's previous stream has ended, so that this one may be read. */
+    /** Completes when the lane's previous stream has ended, so that this one may be read. */
     final CompletableFuture<Void> turn = new CompletableFuture<>();
 
     final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -101,7 +101,7 @@ final class Dial {
         }
     }
 
-    /** Posts the last event, which receives the state before the end. */
+    /** Posts the final event, which receives the state that the dial was in. */
     void end(Consumer<State> event) {
         post(() -> {
             State last = state;

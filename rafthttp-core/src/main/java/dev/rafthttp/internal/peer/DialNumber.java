@@ -6,22 +6,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the later of two dials of one process. A dial that was given up may still arrive, after the one that followed it.
+ * Orders the dials of one process. An abandoned dial may still arrive after its successor.
  *
- * @param instance the process; empty if it names none
- * @param number higher for each of its dials; 0 if it gives none
+ * @param instance the process's instance ID; empty if unknown
+ * @param number increases with each dial; 0 if unknown
  */
 public record DialNumber(String instance, long number) {
 
-    /** Of a peer that does not number its dials. Its streams replace each other in the order of their arrival. */
+    /** Used for peers that do not number their dials. Their streams replace each other in arrival order. */
     public static final DialNumber NONE = new DialNumber("", 0);
 
     private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
     /**
-     * Reads the number of a request's dial; {@link #NONE} if it has none.
+     * Parses the dial number of a request, or returns {@link #NONE} if it is absent.
      *
-     * @param header gives a header of the request by its name; null if there is none
+     * @param header returns the value of a request header, or null
      */
     public static DialNumber of(Function<String, @Nullable String> header) {
         String instance = header.apply(Protocol.INSTANCE);

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** The dialers of a peer's two lanes. Any thread; each method that changes something posts an event to the peer's mailbox. */
+/** The dialers of a peer's two lanes. Thread-safe: mutating methods post an event to the peer's mailbox. */
 public final class Dialers {
 
     private final Mailbox mailbox;
 
-    /** By the ordinal of their type. */
+    /** Indexed by {@link StreamType} ordinal. */
     private final List<StreamDialer> lanes;
 
     public Dialers(PeerEnvironment environment, Connector connector, Peer peer) {
@@ -23,22 +23,22 @@ public final class Dialers {
                 .toList();
     }
 
-    /** Begins to dial, unless the coupler decides when. */
+    /** Starts dialing, unless the coupler requests each dial. */
     public void start() {
         mailbox.execute(() -> lanes.forEach(StreamDialer::start));
     }
 
-    /** As {@link StreamControl#dial}. The coupler is not called on this thread. */
+    /** Implements {@link StreamControl#dial}. The coupler is never called on this thread. */
     public void dial(StreamType type) {
         mailbox.executeLater(lanes.get(type.ordinal())::dial);
     }
 
-    /** Closes a lane's stream that is open or being dialled, and gives up a dial that waits. */
+    /** Aborts a lane's current dial or stream, and cancels a requested dial. */
     public void abandon(StreamType type, Throwable cause) {
         mailbox.execute(() -> lanes.get(type.ordinal()).abandon(cause));
     }
 
-    /** Closes the streams that were dialled at a URL, or checked by a name, that is no longer the peer's. */
+    /** Closes the streams whose URL or certificate name no longer belongs to the peer. */
     public void closeMoved() {
         mailbox.execute(() -> lanes.forEach(StreamDialer::closeIfMoved));
     }
@@ -65,12 +65,12 @@ public final class Dialers {
         return finished;
     }
 
-    /** Whether the last dial of a lane reached another server than the peer. */
+    /** Returns whether the last dial of either lane reached a server other than the peer. */
     public boolean isMisdirected() {
         return lanes.stream().anyMatch(StreamDialer::isMisdirected);
     }
 
-    /** Closes the streams, and dials no more. */
+    /** Closes the streams and stops dialing. */
     public void close(Throwable cause) {
         mailbox.execute(() -> lanes.forEach(lane -> lane.close(cause)));
     }

@@ -2,47 +2,50 @@ package dev.rafthttp.internal.peer;
 
 import dev.rafthttp.RaftTransportException;
 
-/** One stream that this member dials, in either dialect, from the dial to the end. It ends exactly once. Any thread. */
+/** A stream that this member dials, in either dialect. It terminates exactly once. Thread-safe. */
 public interface DialledStream {
 
-    /** Dials. Call once. */
+    /** Starts the dial. Call once. */
     void open();
 
-    /** Gives the dial up, unless the peer has accepted it. */
+    /** Aborts the dial unless the peer has already accepted it. */
     void dialTimedOut(long timeoutMillis);
 
-    /** In the push dialect: lets the peer take what is under way, and then ends the stream. Does nothing before it is open. */
+    /**
+     * Closes a push stream gracefully, after the messages in flight are delivered. Has no effect before the stream is
+     * open.
+     */
     default void finish() {}
 
-    /** Whether the peer has said that the stream passes an HTTP proxy. Asked after it has opened. */
+    /** Returns whether the peer reported an HTTP proxy in the path. Valid once the stream is open. */
     default boolean isProxied() {
         return false;
     }
 
-    /** Whether something other than a member or a slow link has stopped the request. Asked after it was refused. */
+    /** Returns whether the failure suggests a proxy rather than the peer or a slow link. Valid after a failed dial. */
     default boolean mayBeBlockedByProxy() {
         return false;
     }
 
-    /** Closes the stream and its connection. Any number of times. */
+    /** Closes the stream and its connection. Idempotent. */
     void close(Throwable cause);
 
-    /** Learns what becomes of the stream. Either {@link #lost} or {@link #refused} is called, once. Any thread. */
+    /** Receives the stream's events on any thread. Exactly one of {@link #lost} and {@link #refused} is called. */
     interface Listener {
 
-        /** The peer has accepted the stream. */
+        /** Called when the peer accepts the stream. */
         void opened();
 
-        /** The peer had accepted the stream, and then it ended. */
+        /** Called when an accepted stream ends. */
         void lost();
 
-        /** The peer never accepted the stream. */
+        /** Called when the dial fails. */
         void refused(RaftTransportException cause);
 
-        /** The stream has carried so many bytes that TLS will soon update its keys. */
+        /** Called when the stream approaches the byte limit that triggers a TLS key update. */
         void nearKeyLimit();
 
-        /** Whether the next stream has been dialled, so that the end of this one is no failure. */
+        /** Returns whether a replacement has been dialed, in which case the end of this stream is not a failure. */
         boolean hasSuccessor();
     }
 }

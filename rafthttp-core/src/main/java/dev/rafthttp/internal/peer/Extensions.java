@@ -13,12 +13,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What the two ends of a push stream have agreed on; "Negotiation" in docs/reference/protocol.md.
+ * The extensions negotiated for a push stream. See "Negotiation" in docs/reference/protocol.md.
  *
- * @param hasFullAcks whether an acknowledgement has three numbers
- * @param isQuiet whether link heartbeats and acknowledgements back off while little flows
- * @param hasGroups whether the stream also carries the messages of groups
- * @param checksumToken by which checksums were agreed on; empty if there are none
+ * @param hasFullAcks whether acknowledgements contain all three counters
+ * @param isQuiet whether link heartbeats and acknowledgements back off on an idle stream
+ * @param hasGroups whether the stream also carries group messages
+ * @param checksumToken the token that enabled checksums; empty if they are disabled
  */
 public record Extensions(
         boolean hasFullAcks,
@@ -26,22 +26,24 @@ public record Extensions(
         boolean hasGroups,
         Optional<String> checksumToken,
         Optional<Compression> compression) {
-    /** The base of the push dialect, and etcd's dialect. */
+    /** No extensions: the base push dialect, or etcd's dialect. */
     public static final Extensions NONE = new Extensions(false, false, false, Optional.empty(), Optional.empty());
 
-    /** How many link heartbeats an idle msgapp stream leaves out, if it is quiet. The message stream shows that the peer is alive. */
+    /**
+     * Multiplies the link heartbeat interval of an idle, quiet msgapp stream. The message stream still proves liveness.
+     */
     private static final int IDLE_FACTOR = 4;
 
-    /** WIRE: no interval backs off beyond this, because an end does not know the stream timeout of the other. */
+    /** WIRE: caps every backed-off interval, because neither end knows the other's stream timeout. */
     private static final Duration MAX_IDLE = Duration.ofSeconds(2);
 
-    /** WIRE: an end with a shorter stream timeout does not agree to be quiet. It would take an idle stream for dead. */
+    /** WIRE: a member with a shorter stream timeout declines quiet mode, because idle streams would time out. */
     private static final Duration MIN_QUIET_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * What a writer offers.
+     * Returns the extensions that a writer offers.
      *
-     * @param hasTls whether its end of the connection has TLS
+     * @param hasTls whether the writer's connection uses TLS
      */
     public static Extensions offer(TransportConfig config, boolean hasTls) {
         return new Extensions(
@@ -61,9 +63,9 @@ public record Extensions(
     }
 
     /**
-     * What a reader picks.
+     * Returns the extensions that a reader selects.
      *
-     * @param offered whether the request names a token
+     * @param offered tests whether the request lists a token
      */
     public static Extensions pick(TransportConfig config, boolean hasTls, Predicate<String> offered) {
         Stream<String> acceptable = wantsChecksums(config, hasTls)
@@ -80,9 +82,9 @@ public record Extensions(
     }
 
     /**
-     * What is left of an offer.
+     * Returns the offered extensions that the reader selected.
      *
-     * @param picked whether the response names a token
+     * @param picked tests whether the response lists a token
      */
     public Extensions retain(Predicate<String> picked) {
         return new Extensions(
@@ -93,7 +95,7 @@ public record Extensions(
                 compression.filter(own -> picked.test(own.name())));
     }
 
-    /** The value of {@link Protocol#EXTENSIONS}; empty for the base. */
+    /** Returns the {@link Protocol#EXTENSIONS} header value, or empty if there are no extensions. */
     public Optional<String> header() {
         List<String> tokens = new ArrayList<>();
         if (hasFullAcks) {
@@ -114,12 +116,12 @@ public record Extensions(
         return checksumToken.isPresent();
     }
 
-    /** Whether the frames are wrapped into blocks. */
+    /** Returns whether frames are wrapped in blocks. */
     boolean hasBlocks() {
         return hasChecksums() || compression.isPresent();
     }
 
-    /** What an interval becomes while no message flows. */
+    /** Returns the backed-off value of an interval for an idle stream. */
     long idleNanos(StreamType type, Duration interval) {
         long usual = interval.toNanos();
         long longest = Math.max(usual, MAX_IDLE.toNanos());

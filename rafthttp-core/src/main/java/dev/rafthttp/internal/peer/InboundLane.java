@@ -35,7 +35,7 @@ public final class InboundLane {
 
     private final DeliveryPermit permit = new DeliveryPermit();
 
-    /** The groups whose drops the peer has yet to be told of. It outlives a stream. Guarded by its own lock. */
+    /** Groups with drops that have not been reported to the peer yet. Outlives a stream. Guarded by itself. */
     private final Set<Long> droppedGroups = new LinkedHashSet<>();
 
     /** Also read by the threads that check requests. */
@@ -130,17 +130,17 @@ public final class InboundLane {
         }
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     StreamType type() {
         return type;
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     DeliveryPermit permit() {
         return permit;
     }
 
-    /** A group's backlog has dropped a message, which the next acknowledgement reports. Any thread. */
+    /** Records a drop from a group's backlog for the next acknowledgement. Thread-safe. */
     void groupDropped(long group) {
         synchronized (droppedGroups) {
             // Bounded, because the peer may not read its acknowledgements.
@@ -150,14 +150,14 @@ public final class InboundLane {
         }
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     boolean hasDroppedGroups() {
         synchronized (droppedGroups) {
             return !droppedGroups.isEmpty();
         }
     }
 
-    /** Removes as many of the groups to report as one acknowledgement can list. Any thread. */
+    /** Removes and returns the dropped groups for one acknowledgement. Thread-safe. */
     List<Long> takeDroppedGroups() {
         synchronized (droppedGroups) {
             List<Long> groups = droppedGroups.stream()
@@ -168,7 +168,7 @@ public final class InboundLane {
         }
     }
 
-    /** Takes a new stream, and closes the one before it; or closes the new one, if its sender has given it up for a later one. */
+    /** Replaces the current stream, or closes the new one if a later dial has superseded it. */
     private void accepted(StreamReceiver receiver, DialNumber dial) {
         if (dial.isSupersededBy(lastDial)) {
             receiver.close(new PeerUnreachableException("a later dial of the same process has arrived before it"));
@@ -179,7 +179,7 @@ public final class InboundLane {
         StreamReceiver old = current;
         current = receiver;
         if (old != null) {
-            // At once, so that listeners hear of its end before they hear of the new stream.
+            // Report the close now, so that listeners see it before the new stream opens.
             stats.ended(
                     type,
                     old.closeOrCause(new PeerUnreachableException("replaced by a newer stream of the same kind")));
@@ -189,7 +189,7 @@ public final class InboundLane {
         }
     }
 
-    /** The sender has begun to use a stream. It is read when the coupler allows that. */
+    /** Records that a stream is in use, and starts reading it once the coupler allows. */
     void begun(StreamReceiver receiver) {
         if (!receiver.equals(current) || receiver.isClosed()) {
             return;
@@ -203,7 +203,6 @@ public final class InboundLane {
         }
     }
 
-    /** A stream has closed. */
     void ended(StreamReceiver receiver, Throwable cause) {
         if (receiver.equals(current)) {
             current = null;
@@ -211,13 +210,13 @@ public final class InboundLane {
         }
     }
 
-    /** The stream that is open; null if there is none. Any thread. */
+    /** Returns the open stream, or null. Thread-safe. */
     @Nullable StreamReceiver open() {
         StreamReceiver receiver = current;
         return receiver == null || receiver.isClosed() ? null : receiver;
     }
 
-    /** As {@link StreamReceiver#silenceNanos}; {@link Long#MAX_VALUE} if no stream is open. Any thread. */
+    /** Returns {@link StreamReceiver#silenceNanos}, or {@link Long#MAX_VALUE} if no stream is open. Thread-safe. */
     long silenceNanos(long nowNanos) {
         StreamReceiver receiver = open();
         return receiver == null ? Long.MAX_VALUE : receiver.silenceNanos(nowNanos);
@@ -230,7 +229,7 @@ public final class InboundLane {
         }
     }
 
-    /** Closes the stream, and each that is still accepted. */
+    /** Closes the current stream and any that are accepted later. */
     void close(Throwable cause) {
         closeCause = cause;
         closeStream(cause);

@@ -1,16 +1,13 @@
 package dev.rafthttp.internal.peer;
 
-/**
- * The connection of a stream that a peer writes. {@link StreamReceiver} uses it to resume reading and to close the
- * stream.
- */
+/** The connection that carries an inbound stream, as seen by {@link StreamReceiver}. */
 public interface InboundStream {
-    /** Closes the stream and its connection. Any thread, any number of times. Does not block. */
+    /** Closes the stream and its connection. Thread-safe, idempotent and non-blocking. */
     void close(Throwable cause);
 
     /**
-     * Continues to read. First, a thread of the transport offers {@link StreamReceiver#receive} again the bytes that it
-     * left. Any thread, any number of times, also when no bytes were left. Does not block.
+     * Resumes reading. A transport thread first passes the unconsumed bytes to {@link StreamReceiver#receive} again,
+     * even if there are none. Thread-safe and non-blocking; may be called repeatedly.
      */
     void resume();
 }

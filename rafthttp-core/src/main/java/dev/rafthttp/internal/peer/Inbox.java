@@ -25,12 +25,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives Raft the messages of one peer. It rejects those that break a rule, and drops everything while the peer is
- * paused. Any thread.
+ * Validates the messages from one peer and delivers them to Raft. Drops all messages while the peer is paused.
+ * Thread-safe.
  *
- * <p>Raft's backpressure normally holds the stream or post that brought the message. Two kinds of messages wait in a
- * bounded backlog instead, so that the stream is read on. One is the messages of groups. The other is proposals, as in
- * etcd's {@code propc}: Raft takes none while there is no leader, and the votes that elect one must not wait for them.
+ * <p>Backpressure from Raft normally pauses the stream or post that carried the message. Group messages and proposals
+ * wait in a bounded backlog instead, so that reading continues. For proposals this mirrors etcd's {@code propc}: Raft
+ * accepts none without a leader, and votes must not queue behind them.
  */
 public final class Inbox {
     private final RaftCallback callback;
@@ -44,7 +44,7 @@ public final class Inbox {
     private volatile boolean closed;
     private volatile boolean receiving = true;
 
-    /** @param backlogFull gets each message of a group that does not fit in the backlog */
+    /** @param backlogFull receives each group message that does not fit in the backlog */
     Inbox(MemberId peer, PeerEnvironment environment, PeerStats stats, Consumer<Envelope> backlogFull) {
         TransportConfig config = environment.config();
         this.callback = environment.callback();
@@ -65,10 +65,10 @@ public final class Inbox {
     }
 
     /**
-     * Takes a message that came on a stream, on the thread that reads it.
+     * Delivers a message from a stream. Called by the reading thread.
      *
-     * @return a stage that is complete when the stream may be read on, and that fails if Raft failed fatally.
-     *     Null if the message has been rejected and counted
+     * @return a stage that completes when reading may continue, and fails on a fatal error in Raft; null if the message
+     *     was rejected and counted
      */
     @Nullable CompletionStage<Void> take(Lane lane, Envelope envelope) {
         // The streams are closed later, in the mailbox. By then a successor of this peer may have delivered newer
@@ -128,9 +128,9 @@ public final class Inbox {
     }
 
     /**
-     * Logs and counts that Raft has failed to take a message.
+     * Logs and counts a failure of the Raft callback.
      *
-     * @throws Error if the failure is fatal, which must end the stream
+     * @throws Error if the failure is fatal, so that the stream is closed
      */
     private CompletionStage<Void> failed(Lane lane, MessageType type, Throwable failure) {
         if (failure instanceof Error error && FatalErrors.isFatal(error)) {
@@ -147,7 +147,7 @@ public final class Inbox {
         return RaftCallback.ACCEPTED;
     }
 
-    /** Takes the messages that go through the backlog. No failure ends their stream, which others share. */
+    /** Handles messages from the backlog. Failures never close the stream, because other groups share it. */
     private final class Backlogged implements GroupDispatcher.Handler {
         @Override
         public CompletionStage<Void> process(Envelope envelope) {
@@ -172,7 +172,7 @@ public final class Inbox {
             if (reason != DropReason.BACKLOG_FULL) {
                 Inbox.this.dropped(laneOf(envelope), envelope, reason);
             } else if (envelope.group() == Envelope.NO_GROUP) {
-                // Raft gets no report, because the peer can be reached.
+                // Not reported to Raft, because the peer is reachable.
                 Inbox.this.dropped(Lane.MESSAGE, envelope, DropReason.PROPOSALS_FULL);
             } else {
                 backlogFull.accept(envelope);
@@ -187,10 +187,10 @@ public final class Inbox {
     }
 
     /**
-     * Takes a message that came as a post.
+     * Delivers a posted message.
      *
-     * @return as {@link RaftCallback#process}
-     * @throws Exception if Raft threw it, or if the peer is paused
+     * @return the result of {@link RaftCallback#process}
+     * @throws Exception if the callback throws, or the peer is paused
      */
     public CompletionStage<Void> takePost(Message m) throws Exception {
         acceptPost(m);
@@ -251,7 +251,7 @@ public final class Inbox {
         stats.received(Lane.PIPELINE, m.getType(), 1, m.getSerializedSize());
     }
 
-    /** Drops everything until {@code paused} is false again. */
+    /** While paused, all messages are dropped. */
     void setPaused(boolean paused) {
         this.paused = paused;
     }
@@ -280,7 +280,7 @@ public final class Inbox {
         dispatcher.discard(DropReason.NO_NODE);
     }
 
-    /** Drops the backlog, and whatever streams still bring. */
+    /** Drops the backlog and all later messages from streams. */
     void close() {
         closed = true;
         dispatcher.close();

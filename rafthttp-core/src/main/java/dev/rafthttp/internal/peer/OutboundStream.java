@@ -30,33 +30,34 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream that this member writes, from when it opens until it closes; etcd's {@code outgoingConn}. It has the stream's sink and
- * encoder, the batch that is being written, and what the other end has acknowledged.
+ * An outbound stream: its sink, encoder, current batch and acknowledgement state; etcd's {@code outgoingConn}.
  *
- * <p>Any thread may call the public methods, which post events. All others are called in the lane's mailbox, which owns the state.
- * Events that come after the end of the stream do nothing.
+ * <p>Public methods are thread-safe and post events. All others are called in the lane's mailbox, which owns the state.
+ * Events are ignored once the stream has ended.
  */
 public final class OutboundStream {
 
-    /** WIRE: a reader takes a silent stream for dead after some time. etcd writes three link heartbeats within that time. */
+    /**
+     * WIRE: the reader closes a silent stream after its read timeout. etcd writes three link heartbeats per timeout.
+     */
     private static final int HEARTBEATS_PER_READ_TIMEOUT = 3;
 
-    /** In etcd's dialect, how many timeouts a write may take while the peer is heard on its own streams. */
+    /** In etcd's dialect, the number of timeouts for which a write may stall while the peer is still sending. */
     private static final int STALLED_TIMEOUTS = 12;
 
-    /** The stream's lane. Called in the mailbox, while the stream is attached. */
+    /** Implemented by the stream's lane. Called in the mailbox while the stream is attached. */
     interface Listener {
 
-        /** The operating system has the piece. */
+        /** Called when a piece has been written to the socket. */
         void written(long nowNanos);
 
-        /** There may be something to write, or fewer messages are under way. */
+        /** Called when there may be data to write, or the in-flight count has decreased. */
         void changed();
 
-        /** The stream has to be {@linkplain #end ended}. */
+        /** Called when the lane must {@linkplain #end end} the stream. */
         void ended(Throwable cause);
 
-        /** The other end has dropped messages of these groups. Unlike the others, called on any thread. */
+        /** Called on any thread when the peer reports dropped messages for these groups. */
         void droppedByPeer(List<Long> groups);
     }
 
@@ -72,17 +73,17 @@ public final class OutboundStream {
     private final long idleHeartbeatNanos;
     private final long idleAllowanceNanos;
 
-    /** For how long after a message another one is expected, with which a link heartbeat can share its packet. 0 unless quiet. */
+    /** How long after a message a link heartbeat may wait to share a packet with the next one. Zero unless quiet. */
     private final long rideNanos;
 
     private final long timeoutNanos;
     /** Null if the stream carries no groups. */
     private final @Nullable GroupEncoder groups;
 
-    /** The MsgSnap of groups that the other end has not acknowledged, in order. */
+    /** Unacknowledged group MsgSnap messages, in order. */
     private final Queue<UnreadSnapshot> snapshots = new ArrayDeque<>();
 
-    /** The largest message that the other end accepts. */
+    /** The peer's message size limit. */
     private final int peerMaxBytes;
 
     private final StreamCounters counters;
@@ -94,25 +95,25 @@ public final class OutboundStream {
     /** Acknowledgements are cumulative, so only the newest waits for the mailbox. */
     private final AtomicReference<@Nullable Acknowledgement> newest = new AtomicReference<>();
 
-    /** When the last batch that the other end has responded to was posted; null on a stream that is not in batches. */
+    /** Start time of the last confirmed post; null unless the stream is batched. */
     private volatile @Nullable Long postedNanos;
 
-    /** @param number how many messages the stream had with this one */
+    /** @param number the message's one-based position in the stream */
     private record UnreadSnapshot(Envelope envelope, long number) {}
 
     private enum State {
         NEW,
         OPEN,
-        /** It takes no more messages. */
+        /** Accepts no more messages. */
         FINISHING,
-        /** All is written, and the other end has yet to end its response. */
+        /** Fully written, and waiting for the peer to end its response. */
         BODY_ENDED,
         ENDED
     }
 
     private State state = State.NEW;
 
-    /** The piece of the batch that is being written, or is next; null if the batch has been written. */
+    /** The current or next piece of the batch; null once the batch is written. */
     private @Nullable ByteBuffer piece;
 
     /** Keeps the batch charged to the memory budget until it is written. */
@@ -121,19 +122,19 @@ public final class OutboundStream {
     private final Consumer<Throwable> abort = this::close;
     private int batchMessages;
 
-    /** How many messages the other end has rejected so far. */
+    /** Cumulative count of messages that the peer has rejected. */
     private long rejected;
 
     private long batchStartNanos;
     private boolean heartbeatDue;
     private long lastHeartbeatNanos;
-    /** Also true at first, because the reader takes the stream for open only when it has brought something. */
+    /** Initially true, because the reader considers the stream open only after its first bytes arrive. */
     private boolean hasSentSinceHeartbeat = true;
 
-    /** When the last acknowledgement came; without acknowledgements, when the last write began. */
+    /** Time of the last acknowledgement or, without acknowledgements, the start of the last write. */
     private long lastProgressNanos;
 
-    /** @param acknowledged whether the other end sends acknowledgements. If it does, silence means that it is dead */
+    /** @param acknowledged whether the peer sends acknowledgements, so that silence means failure */
     OutboundStream(
             Listener listener,
             Mailbox mailbox,
@@ -162,7 +163,7 @@ public final class OutboundStream {
                 ? config.timers().linkHeartbeatInterval().toNanos()
                 : timeoutNanos / HEARTBEATS_PER_READ_TIMEOUT;
         this.idleHeartbeatNanos = extensions.idleNanos(type, Duration.ofNanos(heartbeatNanos));
-        // Under backpressure no link heartbeat is read, and only the reader's timer acknowledges.
+        // Under backpressure the peer reads no link heartbeats, so only its timer triggers acknowledgements.
         Duration ackIdle = config.timers().ackIdleInterval();
         this.idleAllowanceNanos =
                 Math.max(idleHeartbeatNanos - heartbeatNanos, extensions.idleNanos(type, ackIdle) - ackIdle.toNanos());
@@ -173,7 +174,7 @@ public final class OutboundStream {
         this.peerMaxBytes = limits.maxMessageBytes();
     }
 
-    /** The stream is attached from now on. Its time limits begin now. */
+    /** Marks the stream as attached and starts its timeouts. */
     void opened() {
         state = State.OPEN;
         lastProgressNanos = clock.nanoTime();
@@ -199,7 +200,7 @@ public final class OutboundStream {
         return piece != null;
     }
 
-    /** Encodes the next batch: messages that are queued, and a link heartbeat if one is due.  */
+    /** Encodes the next batch of queued messages, and a link heartbeat if one is due. */
     void fill(MessageQueue queue) {
         try {
             take(queue);
@@ -298,7 +299,7 @@ public final class OutboundStream {
 
         private final Runnable written = OutboundStream.this::written;
 
-        /** If the write has not completed at once, this is a selector's thread, for which other connections wait. */
+        /** An asynchronous completion runs on a selector thread, which must not be delayed. */
         @Override
         public void succeeded() {
             mailbox.executeLater(written);
@@ -325,24 +326,24 @@ public final class OutboundStream {
         listener.written(now);
     }
 
-    /** How many messages the stream still has to bring to the other end. */
+    /** Returns the number of messages in flight. */
     long underWay() {
         return counters.underWay();
     }
 
-    // What is known of the other end.
+    // Acknowledgements and liveness.
 
-    /** When the other end has last shown that it is alive; only meaningful if it sends acknowledgements. */
+    /** Returns when the peer last showed liveness. Meaningful only if it sends acknowledgements. */
     long lastProgressNanos() {
         return lastProgressNanos;
     }
 
-    /** How much longer than usual the other end may be silent, because link heartbeats and acknowledgements back off. */
+    /** Returns the extra silence to tolerate because link heartbeats and acknowledgements back off. */
     long idleAllowanceNanos() {
         return idleAllowanceNanos;
     }
 
-    /** Takes an acknowledgement of the other end. An impossible one closes the stream. */
+    /** Processes an acknowledgement. An invalid one closes the stream. */
     public void acknowledged(Acknowledgement ack) {
         if (!ack.droppedGroups().isEmpty()) {
             listener.droppedByPeer(ack.droppedGroups());
@@ -353,8 +354,8 @@ public final class OutboundStream {
     }
 
     /**
-     * Round trips begin at this time at the earliest. A link heartbeat waits for the post before it, for anything from no time to a
-     * whole round trip, which would make a long and steady link look slow. Any thread.
+     * Sets the earliest start for round-trip measurements. A link heartbeat waits up to one round trip for the
+     * preceding post, which would make a stable high-latency link look slow. Thread-safe.
      */
     void posted(long nanos) {
         postedNanos = nanos;
@@ -396,13 +397,13 @@ public final class OutboundStream {
         }
     }
 
-    /** Closes the stream if it is silent. A link heartbeat is due also while messages flow, because its round trip is measured. */
+    /** Closes a silent stream, or schedules a link heartbeat. Busy streams send them too, to measure the round trip. */
     void tick(long now, boolean mayCut, boolean isPeerHeard) {
         // WIRE: etcd's dialect has no acknowledgements. The only sign of a dead reader is a write that does not
         // complete.
         long silence = acknowledged || hasPiece() ? now - lastProgressNanos : 0;
-        // The kernel takes bytes only when a third of its buffer is free, so a slow link looks stalled. A peer that
-        // still sends is alive.
+        // The kernel accepts bytes only when a third of its buffer is free, so a slow link looks stalled. A peer that
+        // is still sending is alive.
         boolean isSlowLink = !acknowledged && isPeerHeard && silence < STALLED_TIMEOUTS * timeoutNanos;
         if (mayCut && !isSlowLink && silence >= stats.detector().closeNanos(timeoutNanos)) {
             String sign = acknowledged ? "no acknowledgement" : "a write has been under way";
@@ -412,18 +413,18 @@ public final class OutboundStream {
         } else if (now - lastHeartbeatNanos >= (hasSentSinceHeartbeat ? heartbeatNanos : idleHeartbeatNanos)) {
             lastHeartbeatNanos = now;
             heartbeatDue = true;
-            // While messages flow, it waits for the next one, but only until the next tick.
+            // On a busy stream, piggyback on the next message, but wait no longer than one tick.
             if (!hasSentSinceHeartbeat || rideNanos == 0 || now - batchStartNanos >= rideNanos) {
                 listener.changed();
             }
         }
     }
 
-    // Ending.
+    // Closing.
 
     /**
-     * Lets the stream take no more messages. When all that it has taken is written, its body ends. The other end then reads the
-     * rest. In the push dialect it acknowledges that, and ends its response.
+     * Closes the stream gracefully: stops accepting messages, writes the current batch and ends the body. In the push
+     * dialect, the peer then acknowledges the rest and ends its response.
      */
     public void finish() {
         post(this::finishNow);
@@ -440,7 +441,7 @@ public final class OutboundStream {
         return state != State.OPEN;
     }
 
-    /** All that the stream has taken is written. Returns true if it is over, because there is no response to wait for. */
+    /** Ends the body after the last write. Returns true if there is no response to wait for. */
     boolean endBody() {
         if (state == State.FINISHING && acknowledged) {
             sink.end();
@@ -449,17 +450,17 @@ public final class OutboundStream {
         return !acknowledged;
     }
 
-    /** The other end has ended its response properly. Unless this member had finished the stream, it is lost. */
+    /** Handles a normal end of the response, which counts as a lost stream unless this member has ended the body. */
     public void responseEnded(Throwable otherwise) {
         post(() -> listener.ended(state == State.BODY_ENDED ? new Reopening() : otherwise));
     }
 
-    /** Closes the stream. Messages that were written and not acknowledged are in doubt. Any number of times. */
+    /** Closes the stream. Unacknowledged messages are counted as in doubt. Idempotent. */
     public void close(Throwable cause) {
         post(() -> listener.ended(cause));
     }
 
-    /** Settles the counts, and lets go of the sink. Called once. */
+    /** Finalizes the counters and releases the sink. Called once. */
     void end(Throwable cause) {
         boolean isFinished = state == State.BODY_ENDED && cause instanceof Reopening;
         state = State.ENDED;
@@ -478,7 +479,7 @@ public final class OutboundStream {
         }
         stats.finished(type, cause);
         if (!acknowledged) {
-            // Only after the listeners know it, because the reader asks for the next stream at once.
+            // Listeners must be notified first, because the reader redials immediately.
             sink.end();
         }
     }

@@ -16,15 +16,14 @@ import java.util.stream.Stream;
 import org.slf4j.event.Level;
 
 /**
- * What all peers of a transport share.
+ * The dependencies shared by all peers of a transport.
  *
- * @param callback the Raft node, which takes messages
- * @param reports reports all other events to the Raft node
- * @param executor runs reports, proposals that Raft held, and the write scheduler. It must start a task even while others
- *     block. It must not reject a task, not even while the transport closes, when it may run the task on the caller's
- *     thread
- * @param writeScheduler runs the mailboxes that no posting thread runs
- * @param random for jitter. Thread-safe
+ * @param callback delivers messages to the Raft node
+ * @param reports delivers all other events to the Raft node
+ * @param executor runs reports, backlogged proposals and the write scheduler. It must start a task even while others
+ *     block, and must never reject one. During shutdown it may run tasks on the caller's thread
+ * @param writeScheduler runs the mailbox turns that are not run by the posting thread
+ * @param random a thread-safe source of jitter
  */
 public record PeerEnvironment(
         TransportConfig config,
@@ -37,7 +36,7 @@ public record PeerEnvironment(
         Listeners listeners,
         StreamCoupler coupler) {
 
-    /** The environment of a new transport. */
+    /** Creates the environment of a new transport. */
     public PeerEnvironment(
             TransportConfig config,
             RaftCallback callback,
@@ -63,12 +62,12 @@ public record PeerEnvironment(
         return config.memory();
     }
 
-    /** The etcd version that is announced to peers. In a relay it may change. */
+    /** Returns the etcd version announced to peers. In a relay it may change over time. */
     public ServerVersion announcedVersion() {
         return coupler.announcedVersion().orElse(config.serverVersion());
     }
 
-    /** The level at which lost streams, failed dials and their consequences are logged. */
+    /** Returns the log level for lost streams, failed dials and the resulting drops. */
     public Level outageLevel() {
         return coupler.logsOutages() ? Level.DEBUG : Level.WARN;
     }

@@ -7,16 +7,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/**
- * The present peers, for the server, which receives from them. The client module's peer manager implements this. Any
- * thread.
- */
+/** The server's view of the current peers. Implemented by the client module's peer manager. Thread-safe. */
 public interface PeerRegistry {
 
     /** Finds a peer or remote that was added and has not been removed. */
     Optional<Peer> find(MemberId id);
 
-    /** All peers and remotes, in no order. */
+    /** Returns all peers and remotes, in no particular order. */
     List<Peer> all();
 
     /**
@@ -36,9 +33,9 @@ public interface PeerRegistry {
     /** Returns the URLs that this member advertises; possibly none. */
     List<URI> advertisedUrls();
 
-    /** Whether the transport has been started and not closed, so that streams may be accepted. */
+    /** Returns whether the transport is started and not closed. */
     boolean isRunning();
 
-    /** What distinguishes this process from another one with the same member ID. */
+    /** Returns the ID that distinguishes this process from others with the same member ID. */
     UUID instance();
 }

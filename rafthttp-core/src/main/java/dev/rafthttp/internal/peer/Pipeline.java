@@ -24,17 +24,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends messages to a peer in one post each: MsgSnap always, and other messages while no stream is attached; etcd's
- * {@code pipeline}. Posts may overtake each other. When the peer turns out to be unavailable, the queue is discarded, as with a lost stream.
- * Urgent messages go first, and one post is reserved for them.
+ * Sends each message in its own post; etcd's {@code pipeline}. Used for MsgSnap, and for other messages while no stream
+ * is attached. Posts may be reordered. The queue is discarded if the peer is unavailable, as for a lost stream. Urgent
+ * messages are sent first, and one post is reserved for them.
  *
- * <p>Any thread may call the methods that are not private. The state belongs to the mailbox.
+ * <p>Thread-safe. The mailbox owns the state.
  */
 final class Pipeline {
 
     private static final Logger LOG = LoggerFactory.getLogger(Pipeline.class);
 
-    /** An event loop leaves the encoding of more than this to another thread. */
+    /** An event loop offloads encoding to another thread above this queue size. */
     private static final int EVENT_LOOP_BYTES = 256 << 10;
 
     private final MessageQueue queue;
@@ -77,12 +77,11 @@ final class Pipeline {
         return true;
     }
 
-    /** Drops the messages that are queued, and all that still come. Posts under way end when the HTTP client is closed. */
+    /** Drops all queued and later messages. Posts in flight end when the HTTP client is closed. */
     void close() {
         mailbox.execute(() -> queue.close(null));
     }
 
-    /** The pipeline at this moment. */
     LaneStatus status() {
         return stats.status(Lane.PIPELINE, false, queue.messages(), queue.bytes(), inFlight.get());
     }
@@ -118,7 +117,7 @@ final class Pipeline {
         }
     }
 
-    /** One post under way. Only its first outcome counts. */
+    /** A post in flight. Only its first outcome is recorded. */
     private final class Post implements Poster.Outcome {
 
         private final MessageQueue.Batch batch;

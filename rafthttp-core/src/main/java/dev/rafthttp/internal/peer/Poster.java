@@ -10,28 +10,28 @@ import java.util.function.Consumer;
 public interface Poster {
 
     /**
-     * Starts a post, without blocking, and never throws.
+     * Starts a post. Never blocks or throws.
      *
      * @param base the peer's URL, {@code http://host:port}
-     * @param outcome is told when the post begins, if it does, and then exactly once how it ended. On any thread
+     * @param outcome notified on any thread if the post begins, and exactly once when it ends
      */
     void post(URI base, Message message, Outcome outcome);
 
     /** Receives the outcome of a post. */
     interface Outcome {
-        /** There is a connection to the peer. From now on, a part of the message may have been written. */
+        /** Called once connected. From now on, the message may have been partly written. */
         void begun();
 
         /** Provides a way to abort the post. Called before the post begins. */
         default void abortable(Consumer<Throwable> abort) {}
 
-        /** The peer's Raft has taken the message. */
+        /** Called when the peer's Raft node has accepted the message. */
         void delivered();
 
-        /** The peer, or a proxy in front of it, responded with an error. */
+        /** Called when the peer or a proxy responds with an error. */
         void refused(RaftTransportException cause);
 
-        /** No response came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
+        /** Called when no response was received. Nothing was written unless the post had {@linkplain #begun begun}. */
         void failed(Throwable cause);
     }
 }

@@ -3,41 +3,41 @@ package dev.rafthttp.internal.peer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The age before which a stream through a proxy is renewed. Two streams that are lost at the same age suggest a limit
- * of the proxy, below the configured age. That may be chance, and the limit may be raised, so what was learned expires.
- * Belongs to the peer's mailbox.
+ * Tracks the maximum age of a proxied stream. Two streams lost at the same age suggest a proxy timeout below the
+ * configured age. The learned limit expires, because it may be a coincidence or the timeout may be raised. Owned by the
+ * peer's mailbox.
  */
 final class ProxiedStreamAge {
-    /** No proxy ends requests sooner. */
+    /** Proxy timeouts are assumed to be longer than this. */
     private static final long MIN_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Finding that a limit still applies costs a stream, so each confirmation doubles the time until the next. */
+    /** Confirming that a limit still applies costs a stream, so each confirmation doubles the expiry time. */
     private static final long FIRST_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private static final long MAX_EXPIRY_NANOS = TimeUnit.HOURS.toNanos(24);
 
     private final long configuredNanos;
 
-    /** The age at which the last stream was lost; 0 if a stream has outlived that since. */
+    /** Age of the last lost stream; 0 if a later stream has outlived it. */
     private long lostAgeNanos;
 
     private long learnedAgeNanos;
     private long learnedAtNanos;
 
-    /** For how long the learned age applies; 0 if there is none. */
+    /** Validity period of the learned age; 0 if none has been learned. */
     private long expiryNanos;
 
     ProxiedStreamAge(long configuredNanos) {
         this.configuredNanos = configuredNanos;
     }
 
-    /** The maximum age of a stream that opens now. */
+    /** Returns the maximum age of a stream opened now. */
     long maxNanos(long nowNanos) {
         boolean isLearned = expiryNanos > 0 && nowNanos - learnedAtNanos < expiryNanos;
         return isLearned ? Math.min(configuredNanos, learnedAgeNanos) : configuredNanos;
     }
 
-    /** A stream was lost. Returns whether that shows a limit. */
+    /** Records a lost stream, and returns whether it indicates a proxy timeout. */
     boolean lost(long ageNanos, long nowNanos) {
         boolean isLimit = ageNanos > MIN_AGE_NANOS && Math.abs(ageNanos - lostAgeNanos) < ageNanos / 10;
         lostAgeNanos = ageNanos;
@@ -49,7 +49,7 @@ final class ProxiedStreamAge {
         return isLimit;
     }
 
-    /** A stream was renewed without a loss. */
+    /** Records a graceful renewal. */
     void renewed(long ageNanos) {
         if (lostAgeNanos > 0 && ageNanos > lostAgeNanos + lostAgeNanos / 10) {
             lostAgeNanos = 0;

@@ -3,15 +3,14 @@ package dev.rafthttp.internal.peer;
 import dev.rafthttp.internal.queue.MessageQueue;
 
 /**
- * Tells how long the oldest message of a queue has waited. It looks at the queue from time to time, so that no message
- * needs a timestamp. What it tells is at most two looks too low, and never too high, except that urgent messages may
- * have overtaken the oldest one. Groups do not count, because one that floods
- * would make its peer look slow. Belongs to one thread.
+ * Estimates the age of a queue's oldest message by sampling, so that messages need no timestamps. The estimate is at
+ * most two sampling intervals too low, and is too high only if urgent messages overtake the oldest one. Group messages
+ * are ignored, because one flooding group would make the peer look slow. Not thread-safe.
  */
 final class QueueAge {
     private final MessageQueue queue;
 
-    /** How many messages had ever been queued at the mark. Once so many have left, none is older than the mark. */
+    /** Total messages enqueued at the mark. Once as many have been dequeued, no message predates the mark. */
     private long queuedAtMark;
 
     private long markNanos;
@@ -20,7 +19,7 @@ final class QueueAge {
         this.queue = queue;
     }
 
-    /** The age of the oldest message, in nanoseconds; 0 if all that waited at the last look have left. */
+    /** Returns the age of the oldest message in nanoseconds, or 0 if all messages from the last sample are gone. */
     long at(long nowNanos) {
         if (queue.ungroupedRemoved() >= queuedAtMark) {
             queuedAtMark = queue.ungroupedAdded();

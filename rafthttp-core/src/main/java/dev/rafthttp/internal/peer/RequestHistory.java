@@ -38,7 +38,7 @@ public final class RequestHistory<R> {
     private final Map<Sender, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<RequestId, CompletionStage<R>> responses = new LinkedHashMap<>();
 
-    /** @param unknown stands for a response that has been forgotten */
+    /** @param unknown the placeholder for an evicted response */
     public RequestHistory(R unknown) {
         this.unknown = CompletableFuture.completedStage(unknown);
     }

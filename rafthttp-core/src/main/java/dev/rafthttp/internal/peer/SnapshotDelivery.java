@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One snapshot that is being sent to a peer with its data. Tells the statistics how that ended; they count it
- * and tell Raft. Only the first outcome counts. This is etcd's {@code snapshotSender} without the sending. Any thread.
+ * Tracks one outbound snapshot and records its outcome in {@link PeerStats}, which reports it to Raft. Only the first
+ * outcome is recorded. Thread-safe.
  */
 public final class SnapshotDelivery {
     /** Concurrent snapshots per peer and group. Raft sends one at a time, but may start the next while one is stalled. */
@@ -97,7 +97,7 @@ public final class SnapshotDelivery {
         this.meter = stats.snapshotBegun(true, group, metadata.getTerm(), metadata.getIndex());
     }
 
-    /** The group of the snapshot, or {@link Envelope#NO_GROUP}. */
+    /** Returns the snapshot's group, or {@link Envelope#NO_GROUP}. */
     public long group() {
         return group;
     }
@@ -128,30 +128,29 @@ public final class SnapshotDelivery {
         url = urls.pick();
     }
 
-    /** Goes on at the peer's next URL, if it has several. */
+    /** Marks the current URL as unreachable and switches to the next. */
     public void changeUrl() {
         urls.unreachable(url);
         pickUrl();
     }
 
-    /** Whether the peer still has the URL. */
+    /** Returns whether the URL in use is still one of the peer's. */
     public boolean isUrlListed() {
         return urls.urls().contains(url);
     }
 
-    /** The URL to which the snapshot is sent. */
     public URI url() {
         return url;
     }
 
-    /** There is a connection to the peer. From now on, a part of the message may have been written. */
+    /** Records that a connection exists. From now on, the message may have been partly written. */
     public void begun() {
         if (begun.compareAndSet(false, true)) {
             stats.sent(Lane.PIPELINE, message.getType(), 1, message.getSerializedSize());
         }
     }
 
-    /** How it is encoded. An upload has checksums, and perhaps compression; a single request has neither. */
+    /** Records the encoding. An upload has checksums and optional compression; a single request has neither. */
     public void negotiated(boolean checksums, Optional<String> compression) {
         stats.negotiated(Lane.PIPELINE, checksums, compression);
     }
@@ -160,19 +159,19 @@ public final class SnapshotDelivery {
         stats.compressed(Lane.PIPELINE, before, after);
     }
 
-    /** More bytes of the message or data were handed to the network. */
+    /** Records bytes written to the network. */
     public void wrote(int more) {
         bytes.addAndGet(more);
     }
 
-    /** The peer has stored the snapshot data, and its Raft has taken the message. */
+    /** Records that the peer has stored the data and its Raft node has accepted the message. */
     public void delivered() {
         if (end(true)) {
             stats.posted(group, message);
         }
     }
 
-    /** The peer, or a proxy in front of it, responded with an error. */
+    /** Records an error response from the peer or a proxy. */
     public void refused(RaftTransportException cause) {
         if (end(false)) {
             urls.unreachable(url);
@@ -180,7 +179,7 @@ public final class SnapshotDelivery {
         }
     }
 
-    /** No response came. If the post had not {@linkplain #begun begun}, nothing of it was written. */
+    /** Records a failure without a response. Nothing was written unless the transfer had {@linkplain #begun begun}. */
     public void failed(RaftTransportException cause) {
         if (end(false)) {
             urls.unreachable(url);

@@ -4,7 +4,7 @@ import dev.rafthttp.internal.stats.PeerStats;
 import dev.rafthttp.internal.stats.SnapshotMeter;
 import dev.rafthttp.internal.util.Clock;
 
-/** Counts one snapshot that is being received from a peer with its data. One thread at a time. */
+/** Records the statistics of one inbound snapshot. Not thread-safe. */
 public final class SnapshotReceipt {
     private final Clock clock;
     private final PeerStats stats;
@@ -22,12 +22,12 @@ public final class SnapshotReceipt {
         return meter;
     }
 
-    /** The snapshot data is stored, and Raft has taken the message. */
+    /** Records that the data is stored and Raft has accepted the message. */
     public void taken(long bytes) {
         stats.snapshotEnded(meter, true, bytes, clock.nanoTime() - startNanos);
     }
 
-    /** The snapshot did not arrive completely, or was refused. */
+    /** Records that the snapshot was incomplete or rejected. */
     public void failed(long bytes) {
         stats.snapshotEnded(meter, false, bytes, clock.nanoTime() - startNanos);
     }

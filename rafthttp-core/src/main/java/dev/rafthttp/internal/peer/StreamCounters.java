@@ -4,11 +4,9 @@ import dev.rafthttp.Lane;
 import dev.rafthttp.internal.error.PeerUnreachableException;
 import dev.rafthttp.internal.stats.PeerStats;
 
-/**
- * Counts the messages of one stream: sent, written, and delivered according to the other end. Belongs to the mailbox of its lane.
- */
+/** Counts the sent, written and acknowledged messages of one stream. Owned by the lane's mailbox. */
 final class StreamCounters {
-    /** More link heartbeats are on the way only under backpressure. The older ones then give no round trip. */
+    /** More link heartbeats are in flight only under backpressure. The older ones then yield no round-trip sample. */
     private static final int TIMED_HEARTBEATS = 16;
 
     private final PeerStats stats;
@@ -21,23 +19,23 @@ final class StreamCounters {
     private long heartbeatsSent;
     private long heartbeatsAcked;
 
-    /** When the last link heartbeats were sent, by their number. */
+    /** Send times of recent link heartbeats, as a ring buffer. */
     private final long[] heartbeatNanos = new long[TIMED_HEARTBEATS];
 
-    /** How many messages had been sent at the last link heartbeat. */
+    /** Value of {@link #sent} at the last link heartbeat. */
     private long sentAtHeartbeat;
 
-    /** The same for the last link heartbeat that followed another without a message between them. */
+    /** Value of {@link #sent} at the last link heartbeat that directly followed another. */
     private long sentAtSilence;
 
-    /** @param acknowledged whether the other end sends acknowledgements */
+    /** @param acknowledged whether the peer sends acknowledgements */
     StreamCounters(PeerStats stats, Lane lane, boolean acknowledged) {
         this.stats = stats;
         this.lane = lane;
         this.acknowledged = acknowledged;
     }
 
-    /** Messages were encoded, and must be written now. */
+    /** Counts encoded messages, which must now be written. */
     void sent(int messages) {
         sent += messages;
     }
@@ -46,12 +44,12 @@ final class StreamCounters {
         return sent;
     }
 
-    /** The operating system has all bytes of these messages. */
+    /** Counts messages that were fully written to the socket. */
     void written(int messages) {
         written += messages;
     }
 
-    /** A link heartbeat was encoded behind all messages so far. */
+    /** Records a link heartbeat, encoded after all messages sent so far. */
     void linkHeartbeatSent(long nowNanos) {
         if (sent == sentAtHeartbeat) {
             sentAtSilence = sent;
@@ -61,10 +59,10 @@ final class StreamCounters {
     }
 
     /**
-     * The other end has sent an acknowledgement.
+     * Applies an acknowledgement.
      *
-     * @return the round trip of the oldest link heartbeat that this acknowledges, in nanoseconds; 0 if there is none
-     * @throws PeerUnreachableException if a number is impossible
+     * @return the round-trip time of the oldest newly acknowledged link heartbeat in nanoseconds, or 0 if there is none
+     * @throws PeerUnreachableException if a counter is out of range
      */
     long acknowledged(Acknowledgement ack, long nowNanos) {
 
@@ -88,16 +86,16 @@ final class StreamCounters {
         return oldest < heartbeatsAcked ? Math.max(1, nowNanos - heartbeatNanos[(int) (oldest % TIMED_HEARTBEATS)]) : 0;
     }
 
-    /** How many messages are in doubt if the stream closes now. */
+    /** Returns the number of messages that would be in doubt if the stream closed now. */
     long inDoubt() {
-        // WIRE: in etcd's dialect nothing is acknowledged. Messages that were written completely count as sent and
-        // nothing more. Messages that were not written completely are in doubt.
+        // WIRE: etcd's dialect has no acknowledgements. Fully written messages count only as sent; the others are in
+        // doubt.
         return sent - (acknowledged ? delivered : written);
     }
 
     /**
-     * How many messages the stream still has to bring to the other end. If the other end does not say what it
-     * has dropped, such a message counts until the stream has been silent from one link heartbeat to the next.
+     * Returns the number of messages in flight. If the peer does not report rejections, a rejected message is counted
+     * until the stream has been idle between two link heartbeats.
      */
     long underWay() {
         return sent - (acknowledged ? Math.max(delivered + refused, sentAtSilence) : written);

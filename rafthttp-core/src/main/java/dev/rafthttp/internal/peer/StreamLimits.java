@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the reader of a stream accepts, as it states when the stream opens; "Limits" in docs/reference/protocol.md.
+ * The limits that a reader announces when a stream opens. See "Limits" in docs/reference/protocol.md.
  *
- * @param maxMessageBytes the largest message, 1 or more
- * @param groupSlots the size of its table of groups, 1 or more
+ * @param maxMessageBytes the message size limit, at least 1
+ * @param groupSlots the size of the reader's slot table, at least 1
  */
 public record StreamLimits(int maxMessageBytes, int groupSlots) {
-    /** Of a reader that states nothing, such as etcd. */
+    /** Used for readers that announce no limits, such as etcd. */
     public static final StreamLimits UNSTATED = new StreamLimits(Integer.MAX_VALUE, GroupFrames.MAX_SLOTS);
 
     private static final Pattern POSITIVE = Pattern.compile("[1-9]\\d{0,17}");
@@ -30,7 +30,7 @@ public record StreamLimits(int maxMessageBytes, int groupSlots) {
                 config.maxMessageBytes(), (int) Math.max(MIN_SLOTS, Math.min(GroupFrames.MAX_SLOTS, slots)));
     }
 
-    /** Reads the headers of a request or response. One that is missing or malformed states no limit. */
+    /** Parses request or response headers. A missing or malformed header means no limit. */
     public static StreamLimits parse(Function<String, @Nullable String> headers) {
         return new StreamLimits(
                 atMost(headers.apply(Protocol.MAX_MESSAGE_BYTES), UNSTATED.maxMessageBytes),

@@ -7,16 +7,16 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process from which a request for a stream, or a post, comes.
+ * Identifies the process that sent a stream request or a post.
  *
- * @param host its address
- * @param port the port of this connection, which differs for each connection
- * @param urls the URLs that it announces in {@code X-PeerURLs}; may be empty
- * @param instance its {@code X-Rafthttp-Instance}; empty if it names none, such as etcd
+ * @param host the remote address
+ * @param port the remote port, which differs for each connection
+ * @param urls the value of {@code X-PeerURLs}; may be empty
+ * @param instance the value of {@code X-Rafthttp-Instance}; empty for etcd
  */
 public record StreamOrigin(String host, int port, String urls, String instance) {
 
-    /** The value of {@code X-Rafthttp-Instance-Digest} for an instance. */
+    /** Returns the {@code X-Rafthttp-Instance-Digest} value for an instance ID. */
     public static String digestOf(String instance) {
         try {
             return HexFormat.of()

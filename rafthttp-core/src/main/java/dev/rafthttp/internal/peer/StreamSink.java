@@ -2,35 +2,29 @@ package dev.rafthttp.internal.peer;
 
 import java.nio.ByteBuffer;
 
-/** Takes the bytes of an outbound stream: the body of a request that we made, or of a response that we give. */
+/** The destination of an outbound stream: a request body or a response body. */
 public interface StreamSink {
 
     /**
-     * Starts to write, without blocking, and never throws. The caller waits for the completion before it writes again.
+     * Starts a write. Never blocks or throws. The caller must wait for completion before writing again.
      *
-     * @param piece belongs to the sink until the completion is called
-     * @param completion is called exactly once, on any thread, possibly before this method returns
+     * @param piece owned by the sink until the write completes
+     * @param completion called exactly once, on any thread, possibly before this method returns
      */
     void write(ByteBuffer piece, WriteCompletion completion);
 
-    /**
-     * Ends the body properly, so that the other end reads all that was written. Called at most once, while no write is
-     * under way. Does not block.
-     */
+    /** Ends the body gracefully, without blocking. Called at most once, with no write in flight. */
     void end();
 
-    /**
-     * Closes the stream and its connection. A write under way then fails. Any thread, any number of times. Does not
-     * block.
-     */
+    /** Closes the stream and its connection, failing any write in flight. Thread-safe, idempotent and non-blocking. */
     void close(Throwable cause);
 
-    /** How a write ended. */
+    /** Receives the outcome of a write. */
     interface WriteCompletion {
-        /** The operating system has all bytes. */
+        /** Called when all bytes have been written to the socket. */
         void succeeded();
 
-        /** Nobody knows how many bytes were written. The stream cannot be used any more. */
+        /** Called when the write fails after an unknown number of bytes. The stream is then unusable. */
         void failed(Throwable cause);
     }
 }

@@ -22,37 +22,37 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one lane of one peer; etcd's {@code streamWriter}. It takes messages from the lane's queue, encodes them in batches, and
- * writes the batches to the attached stream.
+ * Dequeues the messages of one lane, encodes them in batches and writes them to the attached stream; etcd's {@code
+ * streamWriter}.
  *
- * <p>Any thread may call the methods that are not private. They queue a message or post an event; the state belongs to the mailbox.
+ * <p>Thread-safe: callers only enqueue a message or post an event, and the mailbox owns the state.
  *
- * <h2>Who writes</h2>
+ * <h2>Threading</h2>
  *
- * A sender that finds the lane idle writes its message itself, which has the lowest latency. While a write is under way, senders
- * only queue, so batches form when the network is slower than they are. On a fast network writes complete at once, so a lane that
- * was written a moment ago is left to the {@link WriteScheduler}; messages gather while its thread wakes up.
+ * A sender that finds the lane idle writes on its own thread, for the lowest latency. While a write is in flight,
+ * senders only enqueue, so batches form whenever the network is the bottleneck. On a fast network writes complete
+ * immediately, so a recently written lane is handed to the {@link WriteScheduler}, and messages accumulate while its
+ * thread wakes up.
  *
- * <p>A selector's thread, which forwards or responds to what it reads, hands nothing over: it writes once after all its
- * reads.
+ * <p>A selector thread that sends in response to its reads does not hand off. It writes once, after all its reads.
  */
 final class StreamWriter {
 
-    /** After this many writes in a row, of at most 128 KiB each, other lanes get the thread, and a sender gets it back. */
+    /** Consecutive writes, of at most 128 KiB each, before the thread is released to other lanes or to the sender. */
     private static final int WRITES_PER_TURN = 4;
 
-    /** A larger queue may take long to encode, so an event loop leaves it to another thread. */
+    /** An event loop offloads encoding to another thread above this queue size. */
     private static final int EVENT_LOOP_BYTES = 256 << 10;
 
-    /** What the lane does with messages. */
+    /** Determines how the lane handles messages. */
     private enum Phase {
-        /** Queues them until the pending dial has succeeded or failed. */
+        /** Messages are queued until the pending dial succeeds or fails. */
         CONNECTING,
-        /** Writes them. */
+        /** Messages are written to the stream. */
         ATTACHED,
         /**
-         * Takes none, and drops those that waited. If the peer dials the lane's streams, that is so whenever no stream is attached,
-         * because nobody knows when it will. Only after a finished stream does the lane wait, for the time of one dial.
+         * New messages are rejected and queued ones are dropped. If the peer dials this lane, the phase applies
+         * whenever no stream is attached, except for one dial timeout after a graceful close.
          */
         DETACHED
     }
@@ -68,7 +68,7 @@ final class StreamWriter {
     private final Flusher flusher;
     private final QueueAge age;
 
-    /** Whether a selector's thread will write the lane when it has finished reading. */
+    /** Whether a selector thread will flush the lane after its reads. */
     private final AtomicBoolean isFlushDeferred = new AtomicBoolean();
 
     private final Runnable deferredFlush = this::flushDeferred;
@@ -83,13 +83,13 @@ final class StreamWriter {
     private Phase unattached;
     private @Nullable OutboundStream current;
 
-    /** Why the lane has been closed; null if it is open. */
+    /** Null while the lane is open. */
     private @Nullable Throwable closeCause;
 
     private long endedNanos;
     private int writesInARow;
 
-    /** @param dialled whether this member dials the lane's streams. If false, the peer does */
+    /** @param dialled whether this member, rather than the peer, dials the lane's streams */
     StreamWriter(StreamType type, boolean dialled, PeerEnvironment environment, Mailbox mailbox, PeerStats stats) {
         this.type = type;
         this.lane = type.lane();
@@ -112,7 +112,7 @@ final class StreamWriter {
 
     // Messages.
 
-    /** Whether the lane takes messages now. If false, it would drop them at once. */
+    /** Returns whether the lane currently accepts messages. */
     boolean isUsable() {
         return phase != Phase.DETACHED;
     }
@@ -137,7 +137,7 @@ final class StreamWriter {
         return backpressure;
     }
 
-    /** Lets a thread write what is queued, perhaps this one. Never blocks. */
+    /** Starts writing the queued messages, possibly on this thread. Never blocks. */
     void flush() {
         if (queue.messages() == 0) {
             return;
@@ -164,7 +164,7 @@ final class StreamWriter {
         return now - lastWriteNanos >= WriteScheduler.BUSY_WITHIN_NANOS && writes.letSenderWrite(now);
     }
 
-    /** Writes the next piece. Returns whether it waits for the end of that write. */
+    /** Writes the next piece. Returns true if a write is now in flight. */
     private boolean step() {
         OutboundStream stream = current;
         if (stream != null) {
@@ -173,7 +173,7 @@ final class StreamWriter {
                     return true;
                 }
             } catch (Throwable e) {
-                // Nobody knows the encoder's state, or what was written. The next stream has neither problem.
+                // The encoder state and the bytes written are unknown, so continue on a new stream.
                 stats.failed(type, e);
                 if (current != null) {
                     end(stream, e, unattached);
@@ -191,7 +191,7 @@ final class StreamWriter {
     private boolean writeNext(OutboundStream stream) {
         if (!stream.hasPiece()) {
             if (stream.isFinishing()) {
-                // Further messages wait for the next stream, as while it is dialled.
+                // Further messages wait for the next stream, as they do during a dial.
                 phase = Phase.CONNECTING;
                 if (stream.endBody()) {
                     end(stream, new Reopening(), Phase.CONNECTING);
@@ -212,7 +212,7 @@ final class StreamWriter {
             }
             if (!stream.hasPiece()) {
                 if (queue.messages() > 0) {
-                    // The stream has rejected a whole batch.
+                    // Every message in the batch was dropped, so continue with the next batch.
                     flusher.signal();
                 }
                 return false;
@@ -232,10 +232,10 @@ final class StreamWriter {
     // Streams.
 
     /**
-     * Gives the lane a new stream. If it has one, that is closed first.
+     * Attaches a new stream, closing the current one first.
      *
-     * @param encoder a new encoder, in its initial state
-     * @param acknowledged whether the other end sends acknowledgements. If it does, silence means that it is dead
+     * @param encoder an unused encoder
+     * @param acknowledged whether the peer sends acknowledgements, so that silence means failure
      */
     OutboundStream attach(StreamSink sink, FrameEncoder encoder, boolean acknowledged) {
         return attach(sink, encoder, acknowledged, Extensions.NONE, StreamLimits.UNSTATED);
@@ -255,7 +255,7 @@ final class StreamWriter {
             return;
         }
         if (current != null) {
-            // No message may take another lane between the two streams.
+            // CONNECTING keeps messages from falling back to another lane between the two streams.
             end(current, new PeerUnreachableException("replaced by a newer stream of the same kind"), Phase.CONNECTING);
         }
         current = stream;
@@ -268,7 +268,7 @@ final class StreamWriter {
         flusher.resume();
     }
 
-    /** What a stream tells its lane, in the mailbox. */
+    /** Handles the attached stream's events in the mailbox. */
     private final class Events implements OutboundStream.Listener {
 
         @Override
@@ -329,7 +329,7 @@ final class StreamWriter {
         });
     }
 
-    /** A dial has failed. If no stream is attached, the lane is detached until one is. */
+    /** Detaches the lane after a failed dial, unless a stream is attached. */
     void dialFailed() {
         mailbox.execute(this::detachIfUnattached);
     }
@@ -341,7 +341,7 @@ final class StreamWriter {
         }
     }
 
-    /** {@linkplain OutboundStream#finish Finishes} the stream that is attached, if there is one. */
+    /** {@linkplain OutboundStream#finish Finishes} the attached stream, if any. */
     void finish() {
         mailbox.execute(() -> {
             if (current != null) {
@@ -350,12 +350,12 @@ final class StreamWriter {
         });
     }
 
-    /** Closes the stream that is attached, if there is one. */
+    /** Closes the attached stream, if any. */
     void detach(Throwable cause) {
         mailbox.execute(() -> lose(cause));
     }
 
-    /** Closes the lane and its stream. Drops the messages that are queued, and all that still come. */
+    /** Closes the lane and its stream, and drops all queued and later messages. */
     void close(Throwable cause) {
         mailbox.execute(() -> {
             closeCause = cause;
@@ -366,11 +366,11 @@ final class StreamWriter {
     }
 
     /**
-     * Writes a link heartbeat if one is due, closes a silent stream, and records how long messages wait.
+     * Writes a link heartbeat if one is due, closes a silent stream, and samples the queueing delay.
      *
-     * @param nowNanos the time of this call. All signs of life before it are handled first, however long the mailbox waits
-     * @param mayCut false if this process itself has just paused, because then a silent peer may be alive
-     * @param isPeerHeard whether the streams from the peer bring something
+     * @param nowNanos the time of this call. Earlier acknowledgements are processed first, however busy the mailbox is
+     * @param mayCut false if this process has just been suspended, so that silence proves nothing
+     * @param isPeerHeard whether the peer's inbound streams are delivering data
      */
     void tick(long nowNanos, boolean mayCut, boolean isPeerHeard) {
         mailbox.execute(() -> {
@@ -385,17 +385,16 @@ final class StreamWriter {
         });
     }
 
-    /** For how long a push stream has had no acknowledgement; {@link Long#MAX_VALUE} if none is attached. */
+    /** Returns the time since the last acknowledgement, or {@link Long#MAX_VALUE} if no stream is attached. */
     long silenceNanos(long nowNanos) {
         return isAttached() ? nowNanos - heardNanos : Long.MAX_VALUE;
     }
 
-    /** As {@link #silenceNanos}, less what is normal for an idle stream. */
+    /** Like {@link #silenceNanos}, minus the allowance for an idle stream. */
     long unusualSilenceNanos(long nowNanos) {
         return isAttached() ? nowNanos - heardNanos - idleAllowanceNanos : Long.MAX_VALUE;
     }
 
-    /** The lane at this moment. */
     LaneStatus status() {
         return stats.status(lane, isAttached(), queue.messages(), queue.bytes(), underWay);
     }

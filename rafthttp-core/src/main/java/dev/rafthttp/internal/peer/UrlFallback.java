@@ -40,7 +40,7 @@ final class UrlFallback {
         reset();
     }
 
-    /** Records a dial that found nobody, or another member, at a configured URL. */
+    /** Records a dial to a configured URL that reached no server, or the wrong member. */
     synchronized void missed(List<URI> configured) {
         boolean hasMoved = !isConfigurationProven
                 && !advertised.isEmpty()

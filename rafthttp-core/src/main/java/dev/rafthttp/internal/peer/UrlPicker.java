@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Picks one of a peer's URLs to dial. It stays with a URL until that fails, then picks the next; etcd's
- * {@code urlPicker}. Any thread.
+ * Picks the URL at which to dial a peer, advancing to the next one on failure; etcd's {@code urlPicker}. Thread-safe.
  */
 public final class UrlPicker {
     private final AtomicReference<Choice> choice;
@@ -24,13 +23,13 @@ public final class UrlPicker {
         choice = new AtomicReference<>(new Choice(PeerUrls.check(urls), 0));
     }
 
-    /** The URL to dial now. */
+    /** Returns the URL to dial. */
     public URI pick() {
         URI advertised = fallback.active();
         return advertised == null ? choice.get().url() : advertised;
     }
 
-    /** A dial of a URL has failed. Picks the next one, unless another one has been picked already. */
+    /** Advances to the next URL, unless the failed one is no longer current. */
     public void unreachable(URI url) {
         if (url.equals(fallback.active())) {
             fallback.reset();
@@ -50,21 +49,21 @@ public final class UrlPicker {
         fallback.advertised(urls);
     }
 
-    /** Records the stream that a dial has opened. */
+    /** Records a successful dial. */
     void reached(URI url) {
         if (urls().contains(url)) {
             fallback.reached();
         }
     }
 
-    /** Records a dial that found nobody, or another member. */
+    /** Records a dial that reached no server, or the wrong member. */
     void missed(URI url) {
         if (urls().contains(url)) {
             fallback.missed(urls());
         }
     }
 
-    /** All URLs, in the order of configuration. */
+    /** Returns the configured URLs in order. */
     public List<URI> urls() {
         return choice.get().urls();
     }

@@ -7,22 +7,23 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 
 /**
- * Decides whether a sender writes a lane itself, and has the few threads that run the mailboxes of all peers otherwise.
+ * Decides whether a sender writes a lane on its own thread, and otherwise runs the mailboxes of all peers on a few
+ * shared threads.
  *
- * <p>A sender that sends to many peers in turn finds every lane idle. If it wrote to all of them itself, each message would be a
- * write of its own. So it may write only a few lanes in a row. The others wait here for a thread, and messages gather in them.
+ * <p>A sender that broadcasts to many peers finds every lane idle, and would perform one write per message. It may
+ * therefore write only a few lanes in a row. The remaining lanes wait here for a thread and accumulate messages.
  *
- * <p>Urgent turns come first, because heartbeats must not wait until every peer has received its entries. Any thread.
+ * <p>Urgent turns run first, so that heartbeats do not wait behind the entries for other peers. Thread-safe.
  */
 public final class WriteScheduler {
 
-    /** A lane that was written less than this long ago is busy: its sender is likely to send again before a write is complete. */
+    /** A lane written within this time is busy: its sender will probably send again before a write completes. */
     static final long BUSY_WITHIN_NANOS = 50_000;
 
-    /** How many lanes senders may write without such a pause: both lanes of each peer in a cluster of five. */
+    /** Maximum consecutive writes on sender threads: both lanes of each peer in a five-member cluster. */
     static final int SENDERS_WRITES = 8;
 
-    /** How many urgent turns may run in a row while a bulk turn waits. */
+    /** Maximum consecutive urgent turns while a bulk turn is waiting. */
     static final int URGENT_IN_A_ROW = 16;
 
     private final Executor threads;
@@ -47,8 +48,8 @@ public final class WriteScheduler {
     }
 
     /**
-     * Whether a sender that has found a lane idle writes it itself. While many lanes wait, a pause between writes means that the
-     * threads get no processor, and not that there is little to do.
+     * Returns whether a sender may write an idle lane on its own thread. While many lanes are waiting, a gap between
+     * writes indicates CPU starvation rather than low load.
      */
     synchronized boolean letSenderWrite(long nowNanos) {
         int before = nowNanos - lastWriteNanos < BUSY_WITHIN_NANOS ? sendersWrites : 0;
@@ -60,7 +61,7 @@ public final class WriteScheduler {
         return true;
     }
 
-    /** A lane has just been written. */
+    /** Records a completed write. */
     synchronized void wrote(long nowNanos) {
         lastWriteNanos = nowNanos;
     }

@@ -1,4 +1,7 @@
-/** The link to one peer: lanes, queues, writers, readers and dialers. It has no I/O, no thread and no clock of its own; {@link dev.rafthttp.internal.peer.Peer} explains who owns what. */
+/**
+ * The link to one peer: lanes, queues, writers, readers and dialers. I/O, threads and time are injected. See {@link
+ * dev.rafthttp.internal.peer.Peer} for the threading model.
+ */
 @NullMarked
 package dev.rafthttp.internal.peer;
 
