@@ -9,23 +9,23 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which messages one member may exchange with others. etcd checks only a part of this; it checks {@code to}
- * since 3.4.32, 3.5.14 and 3.6.0.
+ * Validates the messages that members exchange. etcd checks only some of these rules; it has checked {@code to} since
+ * 3.4.32, 3.5.14 and 3.6.0.
  *
  * <ul>
- *   <li>{@code to} is the member that receives.
- *   <li>{@code from} is the member that sends, except in MsgProp, MsgReadIndex and MsgTransferLeader. Raft forwards the
- *       first two with the {@code from} of the member that first took them, and MsgTransferLeader with that of the
- *       member that is to lead. Those three may be from any member that has not been removed. That member need not be a
- *       known peer, because the sender may learn of a new member before the receiver does.
- *   <li>Types that Raft only sends to itself are refused.
+ *   <li>{@code to} must be the receiver.
+ *   <li>{@code from} must be the sender, except in MsgProp, MsgReadIndex and MsgTransferLeader. Raft forwards the
+ *       first two with the originator as {@code from}, and MsgTransferLeader with the transferee. These may be from
+ *       any member that has not been removed, even an unknown one, because the sender may learn of a new member
+ *       before the receiver does.
+ *   <li>Raft's local message types are rejected.
  *   <li>A msgapp stream carries only MsgApp, and {@code POST /raft/snapshot} only MsgSnap.
- *   <li>A message of zero bytes is refused.
- *   <li>A type whose number is not known here is allowed only on request, because protobuf's getter returns MsgHup for it.
+ *   <li>An empty message is rejected.
+ *   <li>Unknown types are rejected unless enabled, because protobuf's getter reports them as MsgHup.
  * </ul>
  *
- * <p>The rules apply to decoded messages, so a refused message never ends its stream. They allocate nothing, except for
- * a message that was forwarded for another member. Immutable. Any thread.
+ * <p>The rules apply to decoded messages, so a rejection never closes the stream. Checks do not allocate, except for
+ * forwarded messages. Immutable.
  */
 public final class MessageRules {
     private static final int TYPE_FIELD = Message.TYPE_FIELD_NUMBER;
@@ -35,10 +35,9 @@ public final class MessageRules {
     private final boolean allowsUnknownTypes;
 
     /**
-     * @param local the member that sends or receives the messages
-     * @param removed whether a member has been removed from the cluster, as {@code RaftCallback.isIdRemoved}. Must not
-     *     block
-     * @param allowsUnknownTypes whether a type with an unknown number passes
+     * @param local this member's ID
+     * @param removed tests whether a member has been removed, like {@code RaftCallback.isIdRemoved}. Must not block
+     * @param allowsUnknownTypes whether to accept unknown message types
      */
     public MessageRules(MemberId local, Predicate<MemberId> removed, boolean allowsUnknownTypes) {
         this.allowsUnknownTypes = allowsUnknownTypes;
@@ -47,11 +46,11 @@ public final class MessageRules {
     }
 
     /**
-     * Checks a message that came to the local member.
+     * Validates a received message.
      *
      * @param sender the peer that sent the stream or post
-     * @param lane the lane on which it came
-     * @return why the message is refused; null if Raft may have it
+     * @param lane the lane on which the message arrived
+     * @return the reason for rejection, or null if the message is valid
      */
     public @Nullable DropReason checkReceived(Message m, MemberId sender, Lane lane) {
         DropReason wrongType = checkType(m);
@@ -64,11 +63,7 @@ public final class MessageRules {
         return checkMembers(m, sender);
     }
 
-    /**
-     * Checks a message that came to the local member by {@code POST /raft/snapshot}, as {@link #checkReceived} does.
-     *
-     * @return why it is refused; null if its data may be stored and Raft may have it
-     */
+    /** Like {@link #checkReceived}, for the message in a {@code POST /raft/snapshot}. */
     public @Nullable DropReason checkReceivedSnapshot(Message m, MemberId sender) {
         DropReason wrongType = checkType(m);
         if (wrongType != null) {
@@ -78,10 +73,10 @@ public final class MessageRules {
     }
 
     /**
-     * Checks a message of a group. Its {@code from} and {@code to} are replica IDs, of which only its Raft knows.
+     * Validates a received group message. Its {@code from} and {@code to} are replica IDs and cannot be checked here.
      *
-     * @param lane {@link Lane#PIPELINE} for the message of an upload
-     * @return why it is refused; null if Raft may have it
+     * @param lane {@link Lane#PIPELINE} for a snapshot upload
+     * @return the reason for rejection, or null if the message is valid
      */
     public @Nullable DropReason checkInGroup(Message m, MemberId sender, Lane lane) {
         DropReason wrongType = checkType(m);
@@ -101,15 +96,15 @@ public final class MessageRules {
         return removed.test(sender) ? DropReason.FROM_REMOVED : checkFrom(m, sender);
     }
 
-    /** Checks a message of a group that the local member's own node wants to send. Returns why it is not sent; null if it may be. */
+    /** Validates an outbound group message. Returns the reason for rejection, or null if it is valid. */
     public @Nullable DropReason checkSentInGroup(Message m) {
         return checkType(m);
     }
 
     /**
-     * Checks a message that the local member's own node wants to send. Does not check whether {@code to} is a peer.
+     * Validates an outbound message. The caller checks that {@code to} is a peer.
      *
-     * @return why it is not sent; null if it may be
+     * @return the reason for rejection, or null if the message is valid
      */
     public @Nullable DropReason checkSent(Message m) {
         DropReason wrongType = checkType(m);
@@ -127,13 +122,13 @@ public final class MessageRules {
         return removed.test(new MemberId(from)) ? DropReason.FROM_REMOVED : null;
     }
 
-    /** Whether Raft forwards messages of a type without changing {@code from}. */
+    /** Returns whether Raft forwards this type without changing {@code from}. */
     private static boolean keepsFrom(MessageType type) {
         return type == MessageType.MsgProp || type == MessageType.MsgReadIndex || type == MessageType.MsgTransferLeader;
     }
 
     private @Nullable DropReason checkType(Message m) {
-        // There is no default, so that after a new type in raft.proto this does not compile until the type is listed.
+        // No default case, so that a new type in raft.proto causes a compile error here.
         return switch (m.getType()) {
             case MsgProp,
                     MsgApp,
@@ -162,10 +157,7 @@ public final class MessageRules {
         };
     }
 
-    /**
-     * Checks what the getter calls MsgHup, whose number is 0. It also says so if there is no type, or one with an
-     * unknown number.
-     */
+    /** Protobuf reports MsgHup (0) also if the type is missing or unknown, so this distinguishes the three cases. */
     private @Nullable DropReason checkHup(Message m) {
         if (m.getSerializedSize() == 0) {
             return DropReason.EMPTY;

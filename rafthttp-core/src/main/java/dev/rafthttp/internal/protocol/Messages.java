@@ -21,12 +21,12 @@ public final class Messages {
     private Messages() {}
 
     /**
-     * Applies the rules by which a peer would drop a message: its type must not be local to Raft, and outside of a
-     * group its {@code from} must be the sender, unless Raft forwards that type. Unknown types pass.
+     * Applies a peer's validation rules before sending. The type must not be local to Raft. For an ungrouped message,
+     * {@code from} must be the sender unless Raft forwards that type. Unknown types are allowed.
      *
      * @param group the message's group, or {@link Envelope#NO_GROUP}
-     * @param isRemoved whether a member has been removed from the cluster
-     * @return why the message must not be sent; null if it may
+     * @param isRemoved tests whether a member has been removed from the cluster
+     * @return the reason for rejection, or null if the message is valid
      */
     public static @Nullable DropReason validate(
             Message message, long group, MemberId sender, Predicate<MemberId> isRemoved) {
@@ -44,9 +44,9 @@ public final class Messages {
     }
 
     /**
-     * Parses a message without copying its entries' data, which goes on referring to {@code encoded}.
+     * Parses a message without copying its entry data, which aliases {@code encoded}.
      *
-     * @throws InvalidProtocolBufferException if the bytes are not a message
+     * @throws InvalidProtocolBufferException if the message is malformed
      */
     public static Message parse(ByteString encoded) throws InvalidProtocolBufferException {
         CodedInputStream in = encoded.newCodedInput();

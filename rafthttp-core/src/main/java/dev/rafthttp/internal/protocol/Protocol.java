@@ -3,139 +3,140 @@ package dev.rafthttp.internal.protocol;
 import dev.rafthttp.MemberId;
 import dev.rafthttp.StreamType;
 
-/** The names on the wire: paths and headers. {@link Refusal} has the statuses and bodies of errors. */
+/** Paths, headers and tokens of the wire protocol. See {@link Refusal} for error statuses and bodies. */
 public final class Protocol {
-    // WIRE: all of these are compared byte for byte by etcd members or their tests.
+    // WIRE: etcd members or their tests compare these values byte for byte.
 
-    /** A {@code POST} with one message. */
+    /** Accepts one message per {@code POST}. */
     public static final String PIPELINE_PATH = "/raft";
-    /** A {@code POST} with a message and its data. */
+    /** Accepts a {@code POST} with a snapshot message followed by its data. */
     public static final String SNAPSHOT_PATH = "/raft/snapshot";
-    /** Ours: a {@code POST} offers a snapshot for a resumable upload. With a slash and an ID, the upload itself. */
+    /** Extension: a {@code POST} here offers a resumable upload. Each upload is at this path, a slash and its ID. */
     public static final String UPLOADS_PATH = SNAPSHOT_PATH + "/uploads";
 
-    /** A probe. */
+    /** Health probe endpoint. */
     public static final String PROBING_PATH = "/raft/probing";
-    /** The versions of a member and of its cluster. etcd's leader asks every member for them. */
+    /** Reports the member and cluster versions. etcd's leader polls it on every member. */
     public static final String VERSION_PATH = "/version";
-    /** The list of members. An etcd member that joins asks for it. */
+    /** Lists the members. Requested by joining etcd members. */
     public static final String MEMBERS_PATH = "/members";
-    /** Whether the cluster is being changed to an older version of etcd. An etcd member that joins asks for it. */
+    /** Reports whether a cluster downgrade is in progress. Requested by joining etcd members. */
     public static final String DOWNGRADE_ENABLED_PATH = "/downgrade/enabled";
-    /** The beginning of all paths of streams. */
+    /** Common prefix of the stream paths. */
     public static final String STREAM_PATH = "/raft/stream";
     /** Push dialect: the writer sends msgappv2 frames in the body. */
     public static final String PUSH_MSGAPP_PATH = STREAM_PATH + "/msgappv2";
     /** Push dialect: the writer sends message frames in the body. */
     public static final String PUSH_MESSAGE_PATH = STREAM_PATH + "/message";
 
-    /** etcd's dialect: followed by the ID of the reader, which asks for its messages as msgappv2 frames. */
+    /** etcd's dialect: streams msgappv2 frames to the reader, whose ID is appended to the path. */
     public static final String PULL_MSGAPP_PATH = STREAM_PATH + "/msgapp";
-    /** etcd's dialect: the same for message frames. */
+    /** etcd's dialect: streams message frames to the reader, whose ID is appended to the path. */
     public static final String PULL_MESSAGE_PATH = STREAM_PATH + "/message";
 
-    /** Push dialect: followed by {@code msgappv2} or {@code message}, a finite post with the next bytes of such a stream. */
+    /** Push dialect: prefix for batch posts, followed by {@code msgappv2} or {@code message}. */
     public static final String BATCH_PATH = STREAM_PATH + "/batch/";
 
-    /** Push dialect: a stream whose few bytes come back, which shows whether streams pass what is between the members. */
+    /** Push dialect: echoes a few streamed bytes, to test whether proxies in the path support streaming. */
     public static final String ECHO_PATH = STREAM_PATH + "/echo";
 
-    /** The largest body of a batch. Half of the 1 MB to which proxies commonly limit bodies. */
+    /** Maximum body size of a batch: half of the common 1 MB proxy limit. */
     public static final int MAX_BATCH_BYTES = 512 << 10;
 
-    /** The most bytes that an echo returns. */
+    /** Maximum number of bytes echoed. */
     public static final int MAX_ECHO_BYTES = 16;
 
-    /** In the request that opens a push stream: a decimal number, higher for each dial of the same {@link #INSTANCE}. */
+    /** Push stream request header: a decimal number that increases with each dial of the same {@link #INSTANCE}. */
     public static final String DIAL = "X-Rafthttp-Dial";
 
-    /** In a batch: names the stream that it belongs to, with 1 to 64 letters, digits and hyphens. */
+    /** Batch request header: the stream ID, 1 to 64 letters, digits and hyphens. */
     public static final String STREAM_ID = "X-Rafthttp-Stream";
 
-    /** In a batch: how many bytes of the stream came before it, in decimal. */
+    /** Batch request header: the stream offset of the first byte, in decimal. */
     public static final String OFFSET = "X-Rafthttp-Offset";
 
-    /** In a batch: {@code first} if it opens the stream, {@code last} if it ends it. Neither has a body. */
+    /** Batch request header: {@code first} opens the stream and {@code last} closes it. Neither request has a body. */
     public static final String POSITION = "X-Rafthttp-Position";
 
-    /** In the response to a batch: the three numbers of {@link #FULL_ACKS}, in decimal, separated by blanks. */
+    /** Batch response header: the three {@link #FULL_ACKS} counters in decimal, separated by spaces. */
     public static final String ACK = "X-Rafthttp-Ack";
 
-    /** From the reader of a stream, when it opens: the largest message that it accepts, in decimal. */
+    /** The reader's message size limit in decimal, sent when a stream opens. */
     public static final String MAX_MESSAGE_BYTES = "X-Rafthttp-Max-Message-Bytes";
 
-    /** From the reader of a stream with {@link #GROUPS}, when it opens: the size of its table, in decimal. */
+    /** The size of the reader's slot table in decimal, sent when a stream with {@link #GROUPS} opens. */
     public static final String GROUP_SLOTS = "X-Rafthttp-Group-Slots";
 
-    /** In the response to a push stream: {@code true} if its request has passed an HTTP proxy. */
+    /** Push stream response header: {@code true} if the request passed through an HTTP proxy. */
     public static final String PROXIED = "X-Rafthttp-Proxied";
 
-    /** With the value {@code no}, makes nginx pass a response on as it comes. */
+    /** The value {@code no} disables response buffering in nginx. */
     public static final String ACCEL_BUFFERING = "X-Accel-Buffering";
 
     /** The sender's member ID. */
     public static final String SERVER_FROM = "X-Server-From";
-    /** The sender's version, in requests and in the responses of streams. */
+    /** The sender's version, in requests and stream responses. */
     public static final String SERVER_VERSION = "X-Server-Version";
-    /** The lowest version the sender works with. */
+    /** The minimum cluster version that the sender supports. */
     public static final String MIN_CLUSTER_VERSION = "X-Min-Cluster-Version";
     /** The sender's cluster ID. */
     public static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
     /** The sender's own URLs, comma-separated. */
     public static final String PEER_URLS = "X-PeerURLs";
     /**
-     * A UUID of the sender's process, which changes with each restart.
+     * A UUID that identifies the sender's process and changes on each restart.
      *
-     * <p>WIRE: this header is ours. etcd members neither send nor read it.
+     * <p>WIRE: an extension, which etcd neither sends nor reads.
      */
     public static final String INSTANCE = "X-Rafthttp-Instance";
     /**
-     * In the response to a probe: the SHA-256 of the responder's {@link #INSTANCE}, in hexadecimal. It tells which process is at
-     * a member's URL, without giving away the value that would let others pass for it.
+     * Probe response header: the hex SHA-256 of the responder's {@link #INSTANCE}. Identifies the process at a member's
+     * URL without revealing the value needed to impersonate it.
      *
-     * <p>WIRE: this header is ours.
+     * <p>WIRE: an extension, which etcd neither sends nor reads.
      */
     public static final String INSTANCE_DIGEST = "X-Rafthttp-Instance-Digest";
 
     /**
-     * In the response to a numbered request: an opaque value that changes when the responder's process or Raft node restarts.
-     * A post or batch repeats the last known value. Another incarnation rejects it, because it may be a repeat or too old.
+     * Response header for numbered requests: an opaque value that changes when the responder's process or Raft node
+     * restarts. Posts and batches echo the last known value. A different incarnation rejects them, because they may be
+     * duplicates or stale.
      */
     public static final String INCARNATION = "X-Rafthttp-Incarnation";
 
     /**
-     * In a request that carries messages: a decimal number, higher for each request of the same {@link #INSTANCE}. The
-     * receiver handles each number once.
+     * Header of requests that carry messages: a decimal number that increases with each request of the same {@link
+     * #INSTANCE}. The receiver processes each number at most once.
      */
     public static final String SEQUENCE = "X-Rafthttp-Sequence";
 
     /**
-     * Extensions of the push dialect, separated by commas: in the request those that the sender offers, in the response those of
-     * them that are in use. Unknown ones are ignored.
+     * Comma-separated push dialect extensions: those offered in the request, and those selected in the response.
+     * Unknown tokens are ignored.
      *
-     * <p>WIRE: this header is ours.
+     * <p>WIRE: etcd neither sends nor reads this header.
      */
     public static final String EXTENSIONS = "X-Rafthttp-Extensions";
 
     /**
-     * An {@linkplain #EXTENSIONS extension}: each acknowledgement is three u64 instead of one, the messages delivered, the
-     * messages refused, and the link heartbeats read since the stream began.
+     * An {@linkplain #EXTENSIONS extension}: each acknowledgement contains three cumulative u64 counters instead of
+     * one: messages delivered, messages rejected and link heartbeats read.
      */
     public static final String FULL_ACKS = "full-acks";
 
-    /** An {@linkplain #EXTENSIONS extension}: link heartbeats and acknowledgements back off while little flows. */
+    /** An {@linkplain #EXTENSIONS extension}: link heartbeats and acknowledgements back off on idle streams. */
     public static final String QUIET = "quiet";
 
     /** An {@linkplain #EXTENSIONS extension}: the stream also carries the messages of Raft groups. It needs {@link #FULL_ACKS}. */
     public static final String GROUPS = "groups";
 
-    /** An {@linkplain #EXTENSIONS extension}: the frames are wrapped into blocks with checksums. The writer wants them. */
+    /** An {@linkplain #EXTENSIONS extension}: the writer requests that frames be wrapped in checksummed blocks. */
     public static final String CRC32C = "crc32c";
 
-    /** The same, but the writer leaves it to the reader. */
+    /** Like {@link #CRC32C}, but the reader decides whether to use checksums. */
     public static final String CRC32C_OPTIONAL = "crc32c-optional";
 
-    /** The member for which a stream is meant. */
+    /** The ID of the member to which a stream is addressed. */
     public static final String RAFT_TO = "X-Raft-To";
 
     /** Content type of {@code POST /raft}. */
@@ -145,17 +146,17 @@ public final class Protocol {
 
     private Protocol() {}
 
-    /** In the push dialect, the path of a stream. */
+    /** Returns the path of a push stream. */
     public static String pushPath(StreamType type) {
         return type == StreamType.MSGAPP ? PUSH_MSGAPP_PATH : PUSH_MESSAGE_PATH;
     }
 
-    /** In the push dialect, the path of a stream's batches. */
+    /** Returns the path for the batches of a push stream. */
     public static String batchPath(StreamType type) {
         return BATCH_PATH + (type == StreamType.MSGAPP ? "msgappv2" : "message");
     }
 
-    /** In etcd's dialect, the path at which {@code reader} asks a peer for a stream. */
+    /** Returns the path at which {@code reader} requests a stream in etcd's dialect. */
     public static String pullPath(StreamType type, MemberId reader) {
         return switch (type) {
             case MSGAPP -> PULL_MSGAPP_PATH + "/" + reader;

@@ -13,27 +13,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reasons for which a member, or a relay in a member's place, refuses a request, each with its status and words, and with
- * what they mean to the sender. The words are those of etcd's handlers.
+ * The reasons for which a member or relay rejects a request, each with its HTTP status, response text and meaning to
+ * the sender. Where etcd has an equivalent, the text is etcd's.
  *
- * <p>WIRE: 403 on a post says that its sender has been removed, and etcd then stops. So no message to which
- * {@link MessageRules} object gets status 403, not even where a removed member is the {@code from} of what another
- * member forwards. etcd itself responds with 500 to a foreign {@code to}, and closes the connection. To the sender all of these
- * are failed posts, and the connection is kept.
+ * <p>WIRE: 403 on a post means that the sender has been removed, and makes etcd stop. A {@link MessageRules} violation
+ * therefore never yields 403, even if a forwarded message is {@code from} a removed member. etcd itself responds to a
+ * wrong {@code to} with 500 and closes the connection. The sender treats all of these as failed posts; this
+ * implementation keeps the connection open.
  */
 public enum Refusal {
     METHOD_NOT_ALLOWED(405, "Method Not Allowed"),
     NOT_RUNNING(503, "transport not running"),
     NO_NODE(503, "no Raft node is attached"),
     NODE_DETACHED(503, "the Raft node has detached"),
-    // WIRE: only the words tell which of these 412 is meant.
+    // WIRE: the 412 responses are distinguished only by their text.
     INCOMPATIBLE_VERSION(412, "incompatible version", Meaning.INCOMPATIBLE_VERSION),
     CLUSTER_ID_MISMATCH(412, "cluster ID mismatch", Meaning.OTHER_CLUSTER),
     TO_FIELD_MISMATCH(412, "to field mismatch", Meaning.OTHER_MEMBER),
     DIALECT_MISMATCH(412, "dialect mismatch", Meaning.OTHER_DIALECT),
     CHECKSUMS_REQUIRED(412, "checksums required"),
-    // WIRE: not 403, which to etcd means removed. No meaning of its own: a changed URL or certificate soon puts it
-    // right.
+    // WIRE: not 403, which etcd treats as removal. Considered transient, because a new URL or certificate fixes it.
     CERTIFICATE_MISMATCH(412, "certificate of another member"),
     CERTIFICATE_NOT_TRUSTED(412, "certificate not trusted"),
     NOT_FOUND(404, "404 page not found"),
@@ -48,9 +47,9 @@ public enum Refusal {
     NOT_A_MEMBER(502, "the next hop is not a member of this cluster"),
     DUPLICATE_MEMBER(503, "two processes say that they are this member"),
     TOO_MANY_CONNECTIONS(503, "too many connections of this member"),
-    // WIRE: etcd never encodes a body, and takes an encoded one for what it is not.
+    // WIRE: etcd never encodes a body, and would misinterpret an encoded one.
     BODY_ENCODED(415, "Unsupported Media Type"),
-    // WIRE: the one 403. In etcd the server refuses a post, not the transport, with other words and another status.
+    // WIRE: the only 403. In etcd the server, not the transport, rejects such a post, with a different status and text.
     POST_FROM_REMOVED_MEMBER(403, "cannot process message from removed member", Meaning.REMOVED),
     INVALID_BATCH(400, "invalid batch"),
     UNKNOWN_STREAM(409, "no such stream"),
@@ -82,14 +81,14 @@ public enum Refusal {
     private final String words;
     private final Meaning meaning;
 
-    /** What was asked for. The same status has different meanings to the two. */
+    /** The kind of request. The same status can mean different things for streams and posts. */
     public enum Asked {
         STREAM,
-        /** A post, with data or without. */
+        /** A post, with or without snapshot data. */
         POST
     }
 
-    /** What a refusal means to the sender. */
+    /** How the sender interprets a rejection. */
     public enum Meaning {
         /** {@link RemovedMemberException}. */
         REMOVED,
@@ -97,9 +96,9 @@ public enum Refusal {
         INCOMPATIBLE_VERSION,
         /** {@link ClusterMismatchException}: the peer belongs to another cluster. */
         OTHER_CLUSTER,
-        /** {@link ClusterMismatchException}: the peer is another member than the one that was dialled. */
+        /** {@link ClusterMismatchException}: the server is not the member that was dialed. */
         OTHER_MEMBER,
-        /** {@link IncompatibleVersionException}: the peer opens such streams itself. */
+        /** {@link IncompatibleVersionException}: the peer uses the other dialect. */
         OTHER_DIALECT,
         /** {@link dev.rafthttp.internal.error.FrameTooLargeException}. */
         TOO_LARGE,
@@ -117,17 +116,16 @@ public enum Refusal {
         this.meaning = meaning;
     }
 
-    /** The HTTP status. */
     public int status() {
         return status;
     }
 
-    /** The body's line, without its end. */
+    /** Returns the response text, without a line terminator. */
     public String words() {
         return words;
     }
 
-    /** The refusal of a path that a peer port does not serve. */
+    /** Returns the rejection for a path that the peer port does not serve. */
     public static Refusal ofUnknownPath(String path) {
         boolean isOfApi = path.startsWith("/v1/")
                 || Set.of("/", "/healthz", "/readyz", "/metrics").contains(path);
@@ -135,12 +133,13 @@ public enum Refusal {
     }
 
     /**
-     * What a refusal means. Any web server or proxy at a peer's address may respond with any status, so a refusal means more
-     * than {@link Meaning#UNREACHABLE} only if it names our cluster, or is another cluster's refusal of it.
+     * Interprets an error response. Any web server or proxy at the peer's address can return any status, so the result
+     * is {@link Meaning#UNREACHABLE} unless the response carries this cluster's ID or is a cluster ID mismatch from
+     * another cluster.
      *
-     * @param ours this member's cluster
-     * @param header gives a header of the response by its name; null if there is none
-     * @param words the body of the response, without white space around it
+     * @param ours this member's cluster ID
+     * @param header returns the value of a response header, or null
+     * @param words the response body, stripped of surrounding whitespace
      */
     public static Meaning meaning(
             Asked asked, ClusterId ours, Function<String, @Nullable String> header, int status, String words) {
@@ -148,27 +147,27 @@ public enum Refusal {
         if (claimed == Meaning.OTHER_CLUSTER) {
             return header.apply(Protocol.CLUSTER_ID) == null ? Meaning.UNREACHABLE : claimed;
         }
-        // WIRE: a member puts its version on every response to a stream, and on none to a post.
+        // WIRE: a member includes its version in every stream response, but never in a post response.
         boolean isProved = isFromMember(ours, header)
                 && (claimed != Meaning.REMOVED || asked == Asked.POST || header.apply(Protocol.SERVER_VERSION) != null);
         return isProved ? claimed : Meaning.UNREACHABLE;
     }
 
     /**
-     * Whether a request or a response names our cluster, as those of streams, posts and snapshots do between members.
+     * Returns whether a request or response carries this cluster's ID, as all stream, post and snapshot traffic does.
      *
-     * @param header gives a header by its name; null if there is none
+     * @param header returns the value of a header, or null
      */
     public static boolean isFromMember(ClusterId ours, Function<String, @Nullable String> header) {
         return ours.toString().equals(header.apply(Protocol.CLUSTER_ID));
     }
 
-    /** WIRE: whether etcd may take a status for its removal, whoever has sent it. */
+    /** WIRE: returns whether etcd may interpret a status as its own removal, regardless of who sent it. */
     public static boolean mayMeanRemoval(int status) {
         return status == REMOVED_MEMBER.status || status == POST_FROM_REMOVED_MEMBER.status;
     }
 
-    /** Returns whether a member or a proxy uses a status to say that the member cannot accept messages now. */
+    /** Returns whether a status from a member or proxy means that the member is temporarily unavailable. */
     public static boolean meansUnavailable(int status) {
         return status >= 502 && status <= 504;
     }
@@ -184,7 +183,7 @@ public enum Refusal {
 
     private boolean isSaidBy(Asked asked, String body) {
         return switch (this) {
-            // The words do not matter.
+            // The status alone is sufficient.
             case REMOVED_MEMBER -> asked == Asked.STREAM;
             case POST_TOO_LARGE -> true;
             case POST_FROM_REMOVED_MEMBER -> asked == Asked.POST && words.equals(body);
@@ -192,7 +191,7 @@ public enum Refusal {
         };
     }
 
-    /** The refusal of a posted message that breaks a rule. */
+    /** Returns the rejection for a posted message that failed validation. */
     public static Refusal of(DropReason broken) {
         return switch (broken) {
             case TO_MISMATCH -> TO_FIELD_MISMATCH;
@@ -203,13 +202,19 @@ public enum Refusal {
         };
     }
 
-    /** The refusal of a snapshot that its receiver has not taken. In a relay the cause is the outcome at the other end. */
+    /**
+     * Returns the rejection for a snapshot that could not be processed. In a relay, the cause is the next hop's
+     * outcome.
+     */
     public static Refusal ofSnapshot(Throwable cause) {
         Refusal own = cause instanceof RejectedExecutionException ? SNAPSHOT_CLOSING : SNAPSHOT_NOT_PROCESSED;
         return of(Asked.POST, cause).orElse(own);
     }
 
-    /** The refusal that a member's response states, with a cause in parentheses or without; empty if it is none of these. */
+    /**
+     * Parses a member's error response, which may include a cause in parentheses. Returns empty if it is not
+     * recognized.
+     */
     public static Optional<Refusal> statedBy(int status, String body) {
         return Stream.of(values())
                 .filter(each ->
@@ -217,7 +222,7 @@ public enum Refusal {
                 .findFirst();
     }
 
-    /** The refusal with which a member passes on another member's response; empty if none says it. */
+    /** Returns the rejection that forwards another member's response, or empty if there is no equivalent. */
     public static Optional<Refusal> of(Asked asked, Throwable cause) {
         if (cause instanceof RemovedMemberException) {
             return Optional.of(asked == Asked.STREAM ? REMOVED_MEMBER : POST_FROM_REMOVED_MEMBER);

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks Raft whether a member has been removed. An exception counts as no, because a member that hears of its removal
- * stops for good. Any thread.
+ * Asks Raft whether a member has been removed. An exception is treated as "not removed", because a member that is
+ * notified of its removal stops permanently. Thread-safe.
  */
 public final class RemovalCheck implements Predicate<MemberId> {
     private static final Logger LOG = LoggerFactory.getLogger(RemovalCheck.class);

@@ -1,4 +1,4 @@
-/** The rules of the wire: names, refusals, and the checks of requests and messages. */
+/** Wire protocol constants, error responses and message validation. */
 @NullMarked
 package dev.rafthttp.internal.protocol;
 

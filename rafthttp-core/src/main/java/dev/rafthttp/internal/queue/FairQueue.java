@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class FairQueue {
     private static final int QUANTUM_BYTES = 4 << 10;
 
-    /** About the framing of a message, so that empty messages are not free. */
+    /** Approximate framing overhead, so that empty messages are not free. */
     static final int FRAME_BYTES = 16;
 
     /** Idle flows are kept for their losses and deficits: this many, plus one for each KiB in the queue. */
@@ -58,7 +58,7 @@ public final class FairQueue {
 
         private Deque<Flow> turns = new ArrayDeque<>(1);
 
-        /** The cost of the service that this priority is ahead of the others. */
+        /** How far this priority is ahead of the others, in weighted bytes. */
         private long lead;
 
         RoundRobin(Priority priority, int weight) {

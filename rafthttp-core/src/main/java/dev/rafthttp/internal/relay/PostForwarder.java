@@ -5,28 +5,28 @@ import dev.rafthttp.SnapshotSource;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Takes, in Raft's place, what peers send to {@code POST /raft} and {@code POST /raft/snapshot}. The transport has
- * validated the request and its message as it does for Raft.
+ * Handles {@code POST /raft} and {@code POST /raft/snapshot} in place of Raft. The transport has already validated the
+ * request and its message.
  *
- * <p>The sender's response follows from the returned stage. If it completes normally, that is 204. If it fails with an
- * exception whose cause is a {@link RefusalResponse}, the sender gets that response. After any other failure its
- * connection is closed, as if the member behind the relay were down.
+ * <p>The returned stage determines the response. Normal completion yields 204. A failure caused by a {@link
+ * RefusalResponse} yields that response. Any other failure closes the connection, as if the member behind the relay
+ * were down.
  *
- * <p>Called by several threads at a time. Must not block.
+ * <p>Called concurrently. Must not block.
  */
 public interface PostForwarder {
     /**
      * Forwards a message.
      *
-     * @param message its peer is the sender
-     * @throws IllegalArgumentException if the message is malformed; the sender gets 400
+     * @param message the message, whose peer is the sender
+     * @throws IllegalArgumentException if the message is malformed, which yields a 400 response
      */
     CompletionStage<Void> forward(Envelope message);
 
     /**
-     * Forwards a snapshot while its data arrives; otherwise as {@link #forward}.
+     * Like {@link #forward}, but streams the snapshot data as it arrives.
      *
-     * @param data while it is not read, the sender gets backpressure. Closed when the stage completes, if not before
+     * @param data applies backpressure to the sender until it is read. Closed at the latest when the stage completes
      */
     CompletionStage<Void> forwardSnapshot(Envelope snapshot, SnapshotSource data);
 }

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response with which a peer refused a stream or a post, for a relay that passes it on. It is the cause of the exception that
- * says what the response means.
+ * A peer's error response to a stream request or post, kept so that a relay can forward it. Attached as the cause of
+ * the corresponding transport exception.
  */
 public final class RefusalResponse extends Exception {
     private final int status;
@@ -18,8 +18,8 @@ public final class RefusalResponse extends Exception {
     private final String body;
 
     /**
-     * @param headers by name, in the order of the response; without those that are for one hop only
-     * @param body text, of which the end may be missing if it is longer than a member's own
+     * @param headers the end-to-end headers, in response order
+     * @param body the response text, truncated if it is longer than any that a member sends
      */
     public RefusalResponse(int status, Map<String, List<String>> headers, String body) {
         super("status " + status, null, false, false);
@@ -34,7 +34,6 @@ public final class RefusalResponse extends Exception {
         return status;
     }
 
-    /** The values of each header, by its name. */
     public Map<String, List<String>> headers() {
         return headers;
     }
@@ -55,7 +54,7 @@ public final class RefusalResponse extends Exception {
                         .isEmpty();
     }
 
-    /** The first value of a header, whose name may have any case; null if there is none. */
+    /** Returns the first value of a header, or null. The name is case-insensitive. */
     public @Nullable String header(String name) {
         return headers.entrySet().stream()
                 .filter(header -> header.getKey().equalsIgnoreCase(name))

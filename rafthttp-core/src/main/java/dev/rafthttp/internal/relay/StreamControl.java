@@ -10,31 +10,30 @@ import java.util.concurrent.CompletionStage;
 public interface StreamControl {
 
     /**
-     * Dials a lane's stream to a peer once. If a stream is open or being dialled, the dial begins after the end of that
-     * stream. The coupler is told the outcome, also if there is no such peer.
+     * Dials a lane's stream once. If a stream is open or being dialed, the dial starts after that stream ends. The
+     * coupler is always notified of the outcome, even if the peer is unknown.
      */
     void dial(MemberId peer, StreamType type);
 
     /**
-     * Sends a message as {@code RaftTransport.send}, but if the queue of its lane is full, a message of no group waits
-     * for space instead of being dropped, at most until the stream to the peer closes and the next dial fails.
+     * Like {@code RaftTransport.send}, but an ungrouped message waits for space in a full queue instead of being
+     * dropped. The wait ends at the latest when the stream closes and the next dial fails.
      *
-     * @return {@code RaftCallback.ACCEPTED} if the message has been queued or dropped; otherwise a stage that is completed
-     *     when it has been. The caller can return this stage to the transport from which the message came, which then
-     *     does not read on
+     * @return {@code RaftCallback.ACCEPTED} if the message was queued or dropped, otherwise a stage that completes when
+     *     it is. Returning this stage to the source transport pauses its reading
      */
     CompletionStage<Void> sendWithBackpressure(Envelope envelope);
 
     /**
-     * Posts a message of group 0 to its peer at once, for a {@link PostForwarder}. The message passes no queue and no
-     * listener, so the caller limits and counts such posts.
+     * Posts an ungrouped message immediately, for a {@link PostForwarder}. The message bypasses queues and listeners,
+     * so the caller must limit and count these posts.
      *
-     * @param writing run when there is a connection. If the post fails after that, the peer may have the message
-     * @return completes when the peer's Raft has taken the message. If the peer rejects it, the cause of the exception
-     *     is the {@link RefusalResponse}
+     * @param writing runs once connected. If the post fails after that, the peer may have received the message
+     * @return a stage that completes when the peer's Raft node has accepted the message. On rejection, the exception's
+     *     cause is the {@link RefusalResponse}
      */
     CompletionStage<Void> post(Envelope envelope, Runnable writing);
 
-    /** Closes a stream, or stops dialling it. Does nothing if there is none. */
+    /** Closes a stream or aborts its dial, if there is one. */
     void closeStream(MemberId peer, StreamType type, Direction direction, Throwable cause);
 }

@@ -12,62 +12,63 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A listener that also decides which streams are accepted and when they are dialled. A relay needs this: each
- * of its streams is one half of a stream between two other members, and one half must be open exactly while the other
- * is.
+ * A listener that also controls when streams are dialed and accepted. In a relay, each stream is one half of a stream
+ * between two other members, and the halves must open and close together.
  *
- * <p>Called by any thread, also by several at the same time. Must not
- * block.
+ * <p>Called concurrently from any thread. Must not block.
  */
 public interface StreamCoupler extends TransportListener {
     /** The coupler for a Raft node. Every stream is dialled and accepted as soon as possible. */
     StreamCoupler NONE = new StreamCoupler() {};
 
-    /** A peer's request for a stream. Any thread may respond. Only the first response counts. */
+    /** A peer's request for a stream. Any thread may respond; later responses are ignored. */
     interface StreamRequest {
         /** Opens the stream. */
         void accept();
 
         /**
-         * Refuses the stream, with etcd's status and words for this cause. If the cause of the exception is a
-         * {@link RefusalResponse}, the peer gets that response.
+         * Rejects the stream with etcd's status and text for the exception. If its cause is a {@link RefusalResponse},
+         * that response is forwarded instead.
          */
         void refuse(RaftTransportException cause);
     }
 
     /**
-     * Whether the transport itself dials the peer's stream, and dials again after a failure. If false, it dials only
-     * when {@link StreamControl#dial} is called.
+     * Returns whether the transport dials and redials the stream automatically. If false, it dials only when {@link
+     * StreamControl#dial} is called.
      */
     default boolean dialsByItself(MemberId peer, StreamType type) {
         return true;
     }
 
-    /** What takes posted messages and snapshots; empty: Raft and the transport's snapshot receiver do. */
+    /**
+     * Returns the handler for posted messages and snapshots, or empty to deliver them to Raft and the snapshot
+     * receiver.
+     */
     default Optional<PostForwarder> forwarder() {
         return Optional.empty();
     }
 
     /**
-     * Whether the coupler warns of outages itself, when it is told that a peer is {@link #unreachable}. The transport then
-     * logs lost streams and failed dials below WARN. A relay has many transports with the same peer. Default false.
+     * Returns whether the coupler logs outages itself in {@link #unreachable}. The transport then logs lost streams and
+     * failed dials below WARN, which avoids duplicates when a relay's transports share a peer. Defaults to false.
      */
     default boolean logsOutages() {
         return false;
     }
 
-    /** A dial has failed, and not because the coupler has closed it. */
+    /** Called when a dial fails, unless the coupler aborted it. */
     default void unreachable(MemberId peer, StreamType type, RaftTransportException cause) {}
 
-    /** The peer has ended a stream of etcd's dialect gracefully, as it does when it shuts down. */
+    /** Called when the peer gracefully closes a stream in etcd's dialect, as it does on shutdown. */
     default void closedGracefully(MemberId peer) {}
 
-    /** The etcd version that the transport announces to its peers; empty: that of its configuration. */
+    /** Returns the etcd version to announce to peers, or empty to use the configured one. */
     default Optional<ServerVersion> announcedVersion() {
         return Optional.empty();
     }
 
-    /** The coupler's listener for the streams of one peer. It is told of each event before the other listeners. */
+    /** Returns the coupler's listener for one peer, which is notified before all other listeners. */
     @Override
     default PeerListener forPeer(MemberId id) {
         return PeerListener.NONE;
@@ -78,14 +79,15 @@ public interface StreamCoupler extends TransportListener {
         return PeerListener.NONE;
     }
 
-    /** A peer asks for a stream. The transport has already checked that the peer may have it. */
+    /** Called when a peer requests a stream, after the transport has validated the request. */
     default void requested(MemberId peer, StreamType type, Direction direction, StreamRequest request) {
         request.accept();
     }
 
     /**
-     * Decides when a stream of the peer is first read. Called once per stream, after {@link PeerListener#streamOpened}. While the stream waits it
-     * does not time out, so a coupler that never completes the stage must close the stream.
+     * Controls when reading of an inbound stream starts. Called once per stream, after {@link
+     * PeerListener#streamOpened}. A waiting stream does not time out, so the coupler must either complete the stage or
+     * close the stream.
      *
      * @return a stage that completes normally when the stream may be read
      */

@@ -1,4 +1,4 @@
-/** What a relay plugs in, to tie the streams of one transport to those of another. A Raft node needs none of it. */
+/** Extension points with which a relay couples the streams of two transports. */
 @NullMarked
 package dev.rafthttp.internal.relay;
 

@@ -46,13 +46,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One upload at its receiver: appends the parts in order, verifies the whole, and hands it over. Called by the owner of
- * {@link Uploads}. What takes long runs on another thread meanwhile, so that the sender still gets responses.
+ * The receiving side of one upload: appends the parts in order, verifies the content and delivers it. Confined to the
+ * executor of {@link Uploads}. Slow file operations run in the background, so that requests still get responses.
  */
 final class InboundUpload {
     private static final Logger LOG = LoggerFactory.getLogger(InboundUpload.class);
 
-    /** How long a request waits for work under way. Far below the timeouts of senders and proxies. */
+    /** Maximum time that a request waits for background work. Well below sender and proxy timeouts. */
     private static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private enum Phase {
@@ -75,7 +75,7 @@ final class InboundUpload {
     private final PartialFile file;
     private final SnapshotReceipt receipt;
 
-    /** The parts that have overtaken an earlier one, by offset. Their requests wait. */
+    /** Out-of-order parts by offset. Their responses are deferred until they are appended. */
     private final NavigableMap<Long, Early> early = new TreeMap<>();
 
     private Phase phase = Phase.LOADING;
@@ -84,24 +84,24 @@ final class InboundUpload {
     private boolean inline;
     private long received;
 
-    /** How many bytes may be written before the free space is looked at again. */
+    /** Bytes that may be written before free space is checked again. */
     private long allowance;
 
     private long syncedUpTo;
     private boolean isSyncing;
     private long lastRequestNanos;
 
-    /** The request that waits for the end of the phase. */
+    /** The request that is waiting for the current phase to end. */
     private @Nullable Held held;
 
-    /** The response to all requests when the upload is over. */
+    /** The response to every request after the upload has ended. */
     private UploadResponse result = Status.PENDING;
 
     private record Early(Part part, Consumer<UploadResponse> responder) {}
 
     private record Held(Runnable repeat, Consumer<UploadResponse> responder) {}
 
-    /** Opens the file, and begins to read what it has. */
+    /** Opens the partial file and starts hashing its existing content. */
     InboundUpload(
             PeerEnvironment environment,
             Executor owner,
@@ -132,7 +132,7 @@ final class InboundUpload {
         inBackground(file::load, () -> enter(Phase.OPEN));
     }
 
-    /** The ID of the last offer that was accepted; empty before the first. */
+    /** Returns the ID of the last accepted offer, or an empty string. */
     String id() {
         return id;
     }
@@ -145,7 +145,7 @@ final class InboundUpload {
         return sender;
     }
 
-    /** Whether it still has a file. */
+    /** Returns whether the upload still owns its file. */
     boolean isActive() {
         return phase != Phase.OVER;
     }
@@ -154,17 +154,17 @@ final class InboundUpload {
         return isActive() && path.equals(other);
     }
 
-    /** How many bytes have been stored by this upload. */
+    /** Returns the number of bytes stored by this upload. */
     long received() {
         return received;
     }
 
-    /** For how long the sender has made no request; -1 while the snapshot is handed over, because then it need not. */
+    /** Returns the time since the last request, or -1 during delivery, when the sender may be idle. */
     long idleNanos() {
         return phase == Phase.COMPLETING ? -1 : environment.scheduler().nanoTime() - lastRequestNanos;
     }
 
-    /** @param repeat handles the request anew, when it has waited for the end of a phase */
+    /** @param repeat dispatches the request again after it has waited for a phase to end */
     void handle(UploadRequest request, Consumer<UploadResponse> responder, Runnable repeat) {
         lastRequestNanos = environment.scheduler().nanoTime();
         try {
@@ -200,7 +200,7 @@ final class InboundUpload {
         announced = offer.length();
         inline = offer.inline();
         directory.reserve(announced - file.length());
-        // Without TLS, whoever knows the ID can write to the upload.
+        // Unguessable, because without TLS the ID alone grants write access to the upload.
         id = UUID.randomUUID().toString();
         receipt.meter().setTotal(announced);
         receipt.meter().resumed(file.length());
@@ -273,7 +273,7 @@ final class InboundUpload {
         receipt.meter().add(bytes);
     }
 
-    /** The disk works while the data arrives, so that little is left for the end. */
+    /** Syncs in the background while data arrives, to keep the final sync short. */
     private void syncIfDue() {
         if (!isSyncing && phase == Phase.OPEN && file.length() - syncedUpTo >= StagingDirectory.STRIDE_BYTES) {
             isSyncing = true;
@@ -285,7 +285,7 @@ final class InboundUpload {
         }
     }
 
-    // The end.
+    // Completion.
 
     private void complete(Complete request, Held waiting) throws IOException {
         if (request.length() != file.length()) {
@@ -307,9 +307,9 @@ final class InboundUpload {
         environment.executor().execute(this::handOver);
     }
 
-    /** On another thread, which has the file from now on. */
+    /** Runs on a background thread, which owns the file from now on. */
     private void handOver() {
-        // Not the share of the sender's streams: without TLS, anybody can upload in its name.
+        // Use the unauthenticated quota, because without TLS anyone can upload in the sender's name.
         Quota.Charge charge =
                 environment.memory().requests().of(Optional.empty()).open();
         StagedSnapshot staged = staging.get();
@@ -349,13 +349,13 @@ final class InboundUpload {
         charge.reserve(bytes);
         Message message = parse(UnsafeByteOperations.unsafeWrap(file.readBefore(end, (int) bytes)), charge);
         try {
-            // Until the long sync is over, a crash loses nothing.
+            // Sync before renaming, so that the upload remains resumable after a crash during this slow step.
             file.sync();
             if (sender.isClosed()) {
                 throw new SnapshotRejectedException(
                         Refusal.UNKNOWN_UPLOAD, "peer " + sender.id() + " has been removed or closed");
             }
-            // From here on no upload resumes from it, because Raft may hear of it.
+            // Renaming prevents any resume from this file, because Raft may now receive it.
             SafeFiles.rename(path, taken);
             file.truncate(end - bytes);
             file.sync();
@@ -386,7 +386,7 @@ final class InboundUpload {
         return message;
     }
 
-    /** Ends the upload, unless it is being handed over. Its file stays for a later try. */
+    /** Ends the upload unless it is being delivered. The file is kept for a later attempt. */
     void suspend() {
         if (phase != Phase.COMPLETING) {
             end(lost(), false);
@@ -406,7 +406,7 @@ final class InboundUpload {
 
     private void fail(Throwable cause) {
         Refused refused = refusalFor(cause);
-        // After these, a later try with the same bytes can succeed.
+        // Keep the file if a retry with the same bytes can succeed.
         end(
                 refused,
                 refused.refusal() != Refusal.UNKNOWN_UPLOAD && refused.refusal() != Refusal.SNAPSHOT_OUT_OF_MEMORY);
@@ -455,7 +455,7 @@ final class InboundUpload {
         enter(Phase.OVER);
     }
 
-    // Requests that wait.
+    // Deferred requests.
 
     private void refuseEarly(UploadResponse refusal) {
         List<Early> waiting = List.copyOf(early.values());
@@ -498,7 +498,7 @@ final class InboundUpload {
         void run() throws IOException;
     }
 
-    /** @param then run by the owner, unless the work has failed or the upload is over */
+    /** @param then runs on the owner, unless the work fails or the upload has ended */
     private void inBackground(FileWork work, Runnable then) {
         environment.executor().execute(() -> {
             try {
@@ -509,7 +509,7 @@ final class InboundUpload {
                     }
                 });
             } catch (IOException | RuntimeException | Error e) {
-                // The hand-over notices a failed sync itself.
+                // During completion, handOver() detects the failed sync itself.
                 owner.execute(() -> {
                     if (phase != Phase.COMPLETING) {
                         failOnDisk(e);

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Compresses the parts of one upload, each by itself, so that the upload can go on at any of them. Belongs to the
- * upload's owner.
+ * Compresses each part of an upload independently, so that the upload can resume at any part. Confined to the upload's
+ * executor.
  */
 final class PartCompressor implements AutoCloseable {
     private final Compression.Compressor compressor;
@@ -26,7 +26,7 @@ final class PartCompressor implements AutoCloseable {
         compressor = compression.newCompressor();
     }
 
-    /** A part with these bytes; compressed only if that pays. */
+    /** Creates a part, compressing it only if that is worthwhile. */
     Part partOf(String id, long offset, List<ByteBuffer> pieces) {
         int bytes = pieces.stream().mapToInt(ByteBuffer::remaining).sum();
         long start = clock.nanoTime();
@@ -61,17 +61,18 @@ final class PartCompressor implements AutoCloseable {
     }
 
     /**
-     * The content of a part. Its buffer is not charged to a budget, because a member decompresses one part at a time.
+     * Returns the uncompressed content of a part. The buffer is not charged to the budget, because a member
+     * decompresses one part at a time.
      *
-     * @param limit the most bytes that it may have
-     * @throws SnapshotRejectedException if it is compressed, and corrupt or above the limit
+     * @param limit the maximum uncompressed size
+     * @throws SnapshotRejectedException if a compressed part is corrupt or exceeds the limit
      */
     static List<ByteBuffer> contentOf(Part part, Optional<Compression> compression, int limit)
             throws SnapshotRejectedException {
         if (!part.isCompressed()) {
             return part.body();
         }
-        // One byte more shows that the limit is exceeded.
+        // The extra byte detects output that exceeds the limit.
         ByteBuffer output = ByteBuffer.allocate(limit + 1);
         try (Compression.Decompressor decompressor = compression
                 .orElseThrow(() -> new IOException("this member has no compression"))

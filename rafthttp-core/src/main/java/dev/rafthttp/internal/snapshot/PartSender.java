@@ -74,7 +74,7 @@ final class PartSender {
         return accepted.id();
     }
 
-    /** Does as much as the buffer, the window and the rate limit allow. Call after every event. */
+    /** Sends as many parts as the buffer, the window and the rate limit allow. Call after every event. */
     Result advance() {
         if (state == State.VERIFYING) {
             if (!buffer.seek(nextOffset)) {

@@ -13,20 +13,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of an upload that has arrived so far, and its digest. It is only appended to, so its length is the offset
- * at which to resume, also after a crash. If a power cut has damaged it, the sender finds that by the digest.
+ * The received content of an upload, and its running digest. The file is append-only, so its length is the resume
+ * offset, even after a crash. The sender detects damage from a power failure by comparing digests.
  *
- * <p>Every method may block. One thread at a time, except for {@link #sync}.
+ * <p>All methods may block. Not thread-safe, except for {@link #sync}.
  */
 final class PartialFile implements Closeable {
-    /** The JDK keeps a direct buffer of the size of a thread's largest read. */
+    /** Bounded because the JDK caches a direct buffer as large as each thread's largest read. */
     private static final int READ_BYTES = 128 << 10;
 
     private final FileChannel channel;
     private final MessageDigest digest = Sha256.create();
     private long length;
 
-    /** The operating system reports a lost write only once. Guarded by this. */
+    /** Remembered because the operating system reports a failed writeback only once. Guarded by this. */
     private @Nullable IOException syncFailure;
 
     /** Opens or creates a file that only its owner can read. Call {@link #load} next. */
@@ -34,7 +34,7 @@ final class PartialFile implements Closeable {
         channel = StagingDirectory.open(path);
     }
 
-    /** Hashes what an earlier try has left. */
+    /** Hashes the content left by an earlier attempt. */
     void load() throws IOException {
         ByteBuffer piece = ByteBuffer.allocate((int) Math.min(READ_BYTES, channel.size()));
         while (channel.read(piece.clear()) > 0) {
@@ -60,7 +60,7 @@ final class PartialFile implements Closeable {
         }
     }
 
-    /** Reads the bytes before an offset. */
+    /** Reads the {@code count} bytes that precede an offset. */
     ByteBuffer readBefore(long offset, int count) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(count);
         long position = offset - count;
@@ -80,7 +80,7 @@ final class PartialFile implements Closeable {
         channel.truncate(size);
     }
 
-    /** Makes what has been written durable. Once this has failed, it fails for ever. Any thread. */
+    /** Flushes the file to disk. After one failure, all later calls fail too. Thread-safe. */
     synchronized void sync() throws IOException {
         if (syncFailure != null) {
             throw new IOException("an earlier sync has failed: " + syncFailure.getMessage(), syncFailure);

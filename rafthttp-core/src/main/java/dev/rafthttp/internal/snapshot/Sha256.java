@@ -6,7 +6,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 
-/** The digest of an upload's content. */
+/** SHA-256 helpers for upload content. */
 final class Sha256 {
     private Sha256() {}
 
@@ -18,7 +18,7 @@ final class Sha256 {
         }
     }
 
-    /** The digest of what has been hashed so far, followed by further bytes. Changes neither. */
+    /** Returns the digest of the bytes hashed so far followed by {@code further}, without modifying either argument. */
     static ByteString peek(MessageDigest soFar, List<ByteBuffer> further) {
         try {
             MessageDigest copy = (MessageDigest) soFar.clone();

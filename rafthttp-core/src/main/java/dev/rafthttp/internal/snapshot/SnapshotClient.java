@@ -8,16 +8,16 @@ import dev.rafthttp.internal.util.Scheduler.Cancellable;
 import dev.rafthttp.raftpb.Message;
 import java.net.URI;
 
-/** Makes the HTTP requests for the snapshots to one peer. Any thread; no method blocks. */
+/** Sends the HTTP requests for snapshots to one peer. Thread-safe; no method blocks. */
 public interface SnapshotClient {
-    /** Whether the transport has been started, and not closed. */
+    /** Returns whether the transport is started and not closed. */
     boolean isRunning();
 
     /**
-     * Starts a request of an upload.
+     * Starts an upload request.
      *
-     * @param outcome told once, on any thread
-     * @return aborts the request
+     * @param outcome notified once, on any thread
+     * @return a handle that aborts the request
      */
     Cancellable request(URI url, UploadRequest request, Outcome outcome);
 
@@ -25,18 +25,18 @@ public interface SnapshotClient {
     SnapshotTransfer post(
             Message message, SourceReader data, SnapshotDelivery delivery, SnapshotScheduler.Share pacing);
 
-    /** How a request ended. */
+    /** Receives the outcome of a request. */
     interface Outcome {
-        /** The response is not {@link UploadResponse.Refused}. */
+        /** Called with any response other than {@link UploadResponse.Refused}. */
         void responded(UploadResponse response);
 
-        /** The peer itself has refused the request. */
+        /** Called if the peer, rather than a proxy, rejected the request. */
         void refused(Refusal refusal, RaftTransportException cause);
 
-        /** Whoever is at the URL does not know the path or the method. */
+        /** Called if the server does not support the path or method. */
         void unsupported(RaftTransportException cause);
 
-        /** No response came from the peer. With {@link FrameTooLargeException}, a proxy limits the size of bodies. */
+        /** Called if the peer did not respond. A {@link FrameTooLargeException} indicates a proxy's body size limit. */
         void failed(RaftTransportException cause);
     }
 }

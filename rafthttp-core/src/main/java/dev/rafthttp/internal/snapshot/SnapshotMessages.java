@@ -8,18 +8,18 @@ import dev.rafthttp.internal.protocol.Messages;
 import dev.rafthttp.raftpb.Message;
 import java.io.IOException;
 
-/** Decodes the message that comes with snapshot data. */
+/** Decodes the message that accompanies snapshot data. */
 public final class SnapshotMessages {
     private SnapshotMessages() {}
 
     /**
-     * Decodes a message within the limits of memory.
+     * Decodes a message, subject to the size limit and the memory quota.
      *
-     * @param limit of an encoded message, in bytes
-     * @param charge pays for the decoded message
-     * @throws IOException if the bytes are no message
-     * @throws FrameTooLargeException if the decoded message would be too large
-     * @throws MemoryLimitException if there is no memory for it now
+     * @param limit the message size limit in bytes
+     * @param charge reserves the memory for the decoded message
+     * @throws IOException if the message is malformed
+     * @throws FrameTooLargeException if the decoded message would exceed the limit
+     * @throws MemoryLimitException if the quota is exhausted
      */
     public static Message parse(ByteString encoded, int limit, Quota.Charge charge) throws IOException {
         charge.reserve(Messages.heapBytesToParse(encoded, limit));

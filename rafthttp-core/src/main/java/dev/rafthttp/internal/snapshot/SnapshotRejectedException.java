@@ -3,7 +3,7 @@ package dev.rafthttp.internal.snapshot;
 import dev.rafthttp.internal.protocol.Refusal;
 import java.io.IOException;
 
-/** A snapshot is not accepted. The exception's message goes to the sender. */
+/** Thrown to reject a snapshot. The message is included in the response to the sender. */
 public final class SnapshotRejectedException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -14,7 +14,7 @@ public final class SnapshotRejectedException extends IOException {
         this.refusal = refusal;
     }
 
-    /** Why data was not stored; the exception itself if it already is a rejection. */
+    /** Wraps a storage failure, unless it already is a rejection. */
     static SnapshotRejectedException notSaved(IOException cause) {
         if (cause instanceof SnapshotRejectedException rejected) {
             return rejected;

@@ -12,34 +12,34 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when a snapshot begins, how much it may buffer, and when its next bytes are sent. Each peer has its own
- * queue and slots, and an equal share of the memory and the rate. So nothing that one peer does delays another.
+ * Schedules snapshot transfers and limits their buffer sizes and send rate. Each peer has its own queue and slots, and
+ * an equal share of the memory and the rate, so one peer cannot delay another.
  *
- * <p>Any thread; guarded by its own lock, which is not held while a snapshot begins.
+ * <p>Thread-safe. The lock is not held while a snapshot is started.
  */
 public final class SnapshotScheduler {
-    /** A sender that is late, as timers are, may catch up by so much. */
+    /** Burst allowance, which lets a sender catch up after a late timer. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A piece leaves at the speed of the link, and heartbeats queue behind it. So it lasts this long at the rate. */
+    /** Duration of one piece at the rate limit. Short, because a piece is sent at link speed and delays heartbeats. */
     private static final long PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** On a long link pieces are larger, because only few can be in flight. */
+    /** Pieces are larger on high-latency links, because only a few can be in flight. */
     private static final long MAX_PIECE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** One piece of every running snapshot fits in this time. WIRE: etcd ends a body that pauses for 5 s. */
+    /** Maximum time to send one piece of every running snapshot. WIRE: etcd aborts a body that stalls for 5 s. */
     private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private final Clock clock;
     private final int maxSlotsPerPeer;
     private final MemoryBudget memory;
 
-    /** The snapshots that are being sent to all peers. */
+    /** Number of running snapshots across all peers. */
     private int running;
 
     private long bytesPerSecond;
 
-    /** Until when the rate has been used up. */
+    /** The time up to which the rate has been reserved. */
     private long usedUntilNanos;
 
     public SnapshotScheduler(TransportConfig config, Clock clock) {
@@ -49,12 +49,12 @@ public final class SnapshotScheduler {
         setRate(config.snapshotRate());
     }
 
-    /** The limit in bytes per second; 0 for none. */
+    /** Returns the rate limit in bytes per second, or 0 if unlimited. */
     public synchronized long rate() {
         return bytesPerSecond;
     }
 
-    /** Returns a valid rate limit, and throws {@link IllegalArgumentException} for any other. */
+    /** Returns {@code rate} if it is a valid limit, and otherwise throws {@link IllegalArgumentException}. */
     public static long checkRate(long rate) {
         if (rate != 0 && rate < RaftTransport.MIN_SNAPSHOT_RATE) {
             throw new IllegalArgumentException("snapshot rate is " + rate + " bytes per second: expected at least "
@@ -63,7 +63,7 @@ public final class SnapshotScheduler {
         return rate;
     }
 
-    /** As {@code RaftTransport.setSnapshotRate}. */
+    /** Implements {@code RaftTransport.setSnapshotRate}. */
     public synchronized void setRate(long rate) {
         bytesPerSecond = checkRate(rate);
         usedUntilNanos = clock.nanoTime();
@@ -84,7 +84,7 @@ public final class SnapshotScheduler {
         return Math.min(MAX_PIECE_NANOS, MAX_ROUND_NANOS / Math.max(1, running));
     }
 
-    /** A piece that was sized before the rate was lowered must not hold up all others. */
+    /** Capped, so that a piece sized before the rate was lowered does not delay all others. */
     private long nanosOf(int bytes) {
         return Math.min(maxPieceNanos(), (long) (1e9 * bytes / bytesPerSecond));
     }
@@ -93,18 +93,18 @@ public final class SnapshotScheduler {
     interface Ticket {
         long group();
 
-        /** Its turn has come. */
+        /** Called when the snapshot is assigned a slot. */
         void start();
     }
 
-    /** What one peer has of the scheduler. */
+    /** One peer's queue and slots. */
     public final class Share {
         private final Set<Ticket> waiting = new LinkedHashSet<>();
 
-        /** By group: each sends one snapshot at a time, so that it cannot take the slots of all others. */
+        /** Keyed by group. A group sends one snapshot at a time, so that it cannot occupy all slots. */
         private final Map<Long, Ticket> slots = new HashMap<>();
 
-        /** Starts a snapshot, now or when its turn has come. */
+        /** Starts a snapshot as soon as a slot is free. */
         void enqueue(Ticket ticket) {
             synchronized (SnapshotScheduler.this) {
                 waiting.add(ticket);
@@ -112,7 +112,7 @@ public final class SnapshotScheduler {
             takeNext().ifPresent(Ticket::start);
         }
 
-        /** The snapshot has ended, or no longer waits. */
+        /** Removes a finished or canceled snapshot, and starts the next. */
         void release(Ticket ticket) {
             synchronized (SnapshotScheduler.this) {
                 waiting.remove(ticket);
@@ -140,7 +140,7 @@ public final class SnapshotScheduler {
             }
         }
 
-        /** How much one snapshot may buffer, if those in all slots of all peers are to stay within a budget. */
+        /** Returns the buffer size per snapshot that keeps all slots of all peers within {@code budget}. */
         long bufferBytes(long budget) {
             synchronized (SnapshotScheduler.this) {
                 return budget / slotsPerPeer() / memory.peers();
@@ -148,11 +148,11 @@ public final class SnapshotScheduler {
         }
 
         /**
-         * How many bytes to {@linkplain #reserve reserve} next. Running snapshots take turns, piece by piece, so those
-         * of a peer with several get smaller pieces.
+         * Returns how many bytes to {@linkplain #reserve reserve} next. Running snapshots alternate piece by piece, so
+         * a peer with several snapshots gets smaller pieces.
          *
-         * @param wanted the most that the sender can use
-         * @param atLeastNanos for how long a piece should last, if the sender can have only few in flight
+         * @param wanted the largest piece that the sender can use
+         * @param atLeastNanos the minimum duration of a piece, for senders that can keep only a few in flight
          */
         public int pieceBytes(int wanted, long atLeastNanos) {
             synchronized (SnapshotScheduler.this) {
@@ -166,7 +166,10 @@ public final class SnapshotScheduler {
             }
         }
 
-        /** Counts a piece against the rate, and returns after how many nanoseconds it may be sent. One at a time. */
+        /**
+         * Reserves rate for one piece, and returns the delay in nanoseconds before it may be sent. Reserve one at a
+         * time.
+         */
         public long reserve(int bytes) {
             synchronized (SnapshotScheduler.this) {
                 if (bytesPerSecond == 0) {
@@ -179,7 +182,7 @@ public final class SnapshotScheduler {
             }
         }
 
-        /** Fewer bytes are sent than were reserved, because they have been compressed. */
+        /** Refunds reserved bytes that compression has saved. */
         void refund(int bytes) {
             synchronized (SnapshotScheduler.this) {
                 if (bytesPerSecond > 0) {

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends snapshots with their data to one peer; etcd's {@code snapshotSender}. Each waits for its turn, and then goes as
- * a resumable upload, or as one post if the peer takes no uploads. Any thread.
+ * Sends snapshots and their data to one peer; etcd's {@code snapshotSender}. Each snapshot is queued, then sent as a
+ * resumable upload, or as a single post if the peer does not support uploads. Thread-safe.
  */
 public final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
@@ -41,8 +41,8 @@ public final class SnapshotSender {
     private final Set<Job> underWay = new CopyOnWriteArraySet<>();
 
     /**
-     * The group of each snapshot that is under way or is being admitted. Guarded by itself. A snapshot is entered
-     * before the peer checks its limits, which calls listeners and so must not happen under the lock.
+     * The group of each snapshot that is in flight or being admitted. Guarded by itself. A snapshot is added before its
+     * limits are checked, because the check calls listeners and must run outside the lock.
      */
     private final List<Long> reserved = new ArrayList<>();
 
@@ -88,25 +88,25 @@ public final class SnapshotSender {
         }
     }
 
-    /** Closes the data of a snapshot that is not sent. */
+    /** Closes the data of an unsent snapshot, and returns a failed stage. */
     public static <T> CompletionStage<T> unsent(SnapshotSource source, RaftTransportException cause) {
         SourceReader.close(source);
         return CompletableFuture.failedStage(cause);
     }
 
-    /** Ends the snapshots that are under way. Call after the peer was closed, so that no more begin. */
+    /** Fails the snapshots in flight. Call after closing the peer, so that no new ones start. */
     public void close() {
 
         underWay.forEach(job -> job.end(
                 new PeerUnreachableException("peer " + peer.id() + " was removed, or the transport was closed")));
     }
 
-    /** Leaves the URLs that are no longer the peer's. */
+    /** Moves or fails the transfers whose URL no longer belongs to the peer. */
     public void leaveUnlisted() {
         underWay.forEach(Job::leaveUnlisted);
     }
 
-    /** One snapshot, from the queue to its outcome. */
+    /** Tracks one snapshot from queueing to completion. */
     private final class Job implements SnapshotScheduler.Ticket {
         private final Message message;
         private final SourceReader data;
@@ -146,7 +146,7 @@ public final class SnapshotSender {
             }
         }
 
-        /** The peer, or a proxy before it, takes no uploads. */
+        /** Handles a peer or proxy that does not support uploads. */
         private void fallBack(RaftTransportException cause) {
             if (inline) {
                 withdraw();
@@ -191,7 +191,7 @@ public final class SnapshotSender {
             } catch (RaftTransportException e) {
                 fail(e);
             } catch (RuntimeException | Error e) {
-                // Raft sends the peer nothing else until it is told how the snapshot ended.
+                // Raft sends nothing else to the peer until the snapshot's outcome is reported.
                 fail(new PeerUnreachableException(
                         "the snapshot to peer " + peer.id() + " cannot be sent: " + Failures.brief(e), e));
             }
@@ -228,14 +228,14 @@ public final class SnapshotSender {
             }
         }
 
-        /** Fails the snapshot while it has no transfer. */
+        /** Fails a snapshot that has no running transfer. */
         private void fail(RaftTransportException cause) {
             delivery.failed(cause);
             finish(() -> outcome.completeExceptionally(cause));
         }
 
         private void finish(Runnable completion) {
-            // Not on this stack: a long queue of snapshots that all fail at once would overflow it.
+            // Asynchronous, because a long queue of failing snapshots would otherwise overflow the stack.
             environment.executor().execute(() -> share.release(this));
             data.close(() -> {
                 if (underWay.remove(this)) {

@@ -4,19 +4,15 @@ import dev.rafthttp.RaftTransportException;
 import dev.rafthttp.internal.peer.SnapshotDelivery;
 import java.util.concurrent.CompletionStage;
 
-/** One way of sending a snapshot. It reports the outcome to its {@link SnapshotDelivery}. Any thread. */
+/** Transfers one snapshot and reports the outcome to its {@link SnapshotDelivery}. Thread-safe. */
 public interface SnapshotTransfer {
-    /**
-     * Begins to send. Call once.
-     *
-     * @return completed with the outcome
-     */
+    /** Starts the transfer, and returns a stage that completes with its outcome. Call once. */
     CompletionStage<Void> send();
 
     /** Fails the transfer, unless it has ended. */
     void end(RaftTransportException cause);
 
-    /** The peer no longer has the URL that is in use. A transfer that cannot go on at another one fails. */
+    /** Called when the URL in use no longer belongs to the peer. A transfer that cannot resume at another URL fails. */
     default void moved(RaftTransportException cause) {
         end(cause);
     }

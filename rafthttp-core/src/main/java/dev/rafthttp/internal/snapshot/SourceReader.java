@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a {@link SnapshotSource} on the executor, one read at a time, and checks its size. So a transfer never blocks
- * on the user's code, and never has to handle its exceptions. Any thread.
+ * Reads a {@link SnapshotSource} on the executor, one read at a time, and validates its size. This isolates transfers
+ * from blocking and exceptions in user code. Thread-safe.
  */
 public final class SourceReader {
     private static final Logger LOG = LoggerFactory.getLogger(SourceReader.class);
@@ -29,13 +29,13 @@ public final class SourceReader {
     private long size = SnapshotSource.UNKNOWN_SIZE;
     private @Nullable IOException sizeFailure;
 
-    /** Belongs to the pending read, and between reads to the transfer. */
+    /** Owned by the pending read, and by the transfer between reads. */
     private long position;
 
     // Guarded by this.
     private boolean isClosed;
 
-    /** Completed unless a thread is within the source's {@code read}. */
+    /** Incomplete while a thread is in the source's {@code read} method. */
     private CompletionStage<Void> reading = CompletableFuture.completedFuture(null);
 
     SourceReader(SnapshotSource source, Executor executor) {
@@ -48,16 +48,16 @@ public final class SourceReader {
         }
     }
 
-    /** In bytes; negative if unknown. */
+    /** Returns the size in bytes, or a negative number if it is unknown. */
     long size() {
         return size;
     }
 
     /**
-     * Reads at least one byte, or finds the end. After {@link #close}, it may never end.
+     * Reads at least one byte, or detects the end of the data. The read may never complete after {@link #close}.
      *
-     * @param done gets the number of bytes, or -1 at the end
-     * @param failed gets the reason if the data cannot be read, or does not have its size
+     * @param done receives the byte count, or -1 at the end of the data
+     * @param failed receives the error if the read fails or the data does not match its declared size
      */
     public void read(ByteBuffer target, IntConsumer done, Consumer<IOException> failed) {
         executor.execute(() -> {
@@ -114,12 +114,15 @@ public final class SourceReader {
         }
     }
 
-    /** Goes back to the first byte. Not while a read is pending. */
+    /** Rewinds to the first byte. Must not be called while a read is pending. */
     void rewind() {
         position = 0;
     }
 
-    /** Closes the source, which should end a read that blocks. Runs a task when it is closed and no longer read. */
+    /**
+     * Closes the source, which should unblock a pending read. Runs {@code then} once the close and the read have
+     * returned.
+     */
     void close(Runnable then) {
         CompletionStage<Void> last;
         synchronized (this) {
@@ -132,7 +135,7 @@ public final class SourceReader {
         });
     }
 
-    /** A failure to close changes nothing about the snapshot. */
+    /** Closes a source quietly, because a failure does not affect the snapshot's outcome. */
     static void close(SnapshotSource source) {
         try {
             source.close();

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The temporary file with the data of one snapshot, on its way to the {@link SnapshotReceiver}. Uploads and etcd's
- * single requests both end here. One thread at a time; every method blocks.
+ * A temporary file that holds snapshot data until it is passed to the {@link SnapshotReceiver}. Used for both uploads
+ * and etcd's single requests. Not thread-safe; all methods block.
  */
 public final class StagedSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(StagedSnapshot.class);
@@ -50,7 +50,7 @@ public final class StagedSnapshot {
         try (FileChannel out = StagingDirectory.open(file)) {
             for (int count = data.read(buffer); count >= 0; count = data.read(buffer)) {
                 if (count > allowance) {
-                    // The sender waits for the last sync with a timeout, so little must be left for it.
+                    // Sync periodically, because the sender would time out during a long final sync.
                     out.force(false);
                     allowance = directory.reserve(count);
                 }
@@ -63,9 +63,7 @@ public final class StagedSnapshot {
         }
     }
 
-    /**
-     * Gives the complete file to the receiver. Does not throw. {@link #discard} must follow when the stage completes.
-     */
+    /** Passes the complete file to the receiver. Never throws. Call {@link #discard} when the stage completes. */
     public CompletionStage<Void> deliver(Envelope snapshot, boolean inline) {
         try {
             if (inline) {

@@ -31,17 +31,16 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The files of the snapshots that are arriving, in the directory and within the space of a {@link SnapshotReceiver}. A
- * partial file that no upload uses stays for a later attempt, until it is too old, its space is needed, or a later
- * snapshot has arrived.
+ * Manages the files of inbound snapshots within the directory and space limit of a {@link SnapshotReceiver}. An unused
+ * partial file is kept for resuming until it expires, its space is needed, or a later snapshot supersedes it.
  *
- * <p>Any thread; every method blocks. The lock only keeps a file from being deleted while it is taken into use.
+ * <p>Thread-safe; all methods block. The lock only prevents a file from being deleted while it is acquired.
  */
 final class StagingDirectory {
-    /** Raft offers a snapshot again within seconds, and a leader that restarts within minutes. */
+    /** Ample, because Raft retries a snapshot within seconds, or within minutes if the leader restarts. */
     static final Duration MAX_AGE = Duration.ofHours(1);
 
-    /** How much is written before a sync begins, and before the free space is checked again. */
+    /** Bytes written between syncs and between free space checks. */
     static final long STRIDE_BYTES = 8 << 20;
 
     private static final String PREFIX = "upload-";
@@ -60,7 +59,9 @@ final class StagingDirectory {
         this.receiver = receiver;
     }
 
-    /** The partial file of an upload. Each sender has its own, so that no member can alter another's upload. */
+    /**
+     * Returns the path of an upload's partial file. Paths are per sender, so that no member can alter another's upload.
+     */
     Path pathOf(MemberId sender, Offer offer) {
         String name = LongStream.of(sender.value(), offer.group(), offer.term(), offer.index())
                 .mapToObj(HexFormat.of()::toHexDigits)
@@ -68,7 +69,7 @@ final class StagingDirectory {
         return receiver.directory().resolve(name);
     }
 
-    /** A name, already in use, for a file from which no upload resumes. */
+    /** Returns and acquires a new temporary path, from which no upload can resume. */
     Path newTemporary() {
         Path file = receiver.directory().resolve(PREFIX + UUID.randomUUID() + TEMPORARY_SUFFIX);
         acquire(file);
@@ -105,7 +106,7 @@ final class StagingDirectory {
                 : FileChannel.open(file, options);
     }
 
-    /** Deletes the partial files that are too old, and the temporary files that a crash has left. */
+    /** Deletes expired partial files, and temporary files left by a crash. */
     void deleteExpired(Instant now) throws IOException {
         try (DirectoryStream<Path> files =
                 Files.newDirectoryStream(receiver.directory(), PREFIX + "*" + TEMPORARY_SUFFIX)) {
@@ -116,7 +117,7 @@ final class StagingDirectory {
         delete(unused().stream().filter(file -> file.modified.plus(MAX_AGE).isBefore(now)));
     }
 
-    /** Deletes what a snapshot has made useless. */
+    /** Deletes the partial files that a received snapshot has superseded. */
     void deleteUpTo(long group, long index) throws IOException {
         delete(unused().stream().filter(file -> file.group == group && Long.compareUnsigned(file.index, index) <= 0));
     }
@@ -129,7 +130,7 @@ final class StagingDirectory {
                 .skip(SnapshotDelivery.MAX_PER_GROUP));
     }
 
-    /** @throws SnapshotRejectedException if the receiver takes no more from the sender */
+    /** @throws SnapshotRejectedException if the receiver accepts no more data from the sender */
     void admit(MemberId sender, Path file) throws SnapshotRejectedException {
         try {
             receiver.admit(sender, Files.exists(file) ? Files.size(file) : 0);
@@ -139,10 +140,10 @@ final class StagingDirectory {
     }
 
     /**
-     * Makes space for more bytes: from the oldest unused files, and from the receiver if those are not enough.
+     * Frees space by deleting the oldest unused files, and asks the receiver for more if those are not enough.
      *
-     * @return how many bytes may be written before the next call, up to {@link #STRIDE_BYTES}
-     * @throws SnapshotRejectedException if not even deleting all would do. Then none is deleted
+     * @return the bytes that may be written before the next call, at most {@link #STRIDE_BYTES}
+     * @throws SnapshotRejectedException if deleting all unused files would not be enough. None are deleted in that case
      */
     long reserve(long bytes) throws IOException {
         long free = receiver.freeBytes();
@@ -168,7 +169,7 @@ final class StagingDirectory {
         return Math.min(free, STRIDE_BYTES);
     }
 
-    /** The oldest first. */
+    /** Returns the unused partial files, oldest first. */
     private List<Unused> unused() throws IOException {
         List<Unused> unused = new ArrayList<>();
         SafeFiles.list(receiver.directory()).forEach((file, attributes) -> {

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * <p>The upload's executor owns the state. A read fills an otherwise unused region on another thread.
  */
 final class UploadBuffer {
-    /** The JDK keeps a direct buffer of the size of a thread's largest read. */
+    /** Bounded because the JDK caches a direct buffer as large as each thread's largest read. */
     private static final int READ_BYTES = 128 << 10;
 
     /** An upload that has to restart more often is unlikely ever to finish. */
@@ -53,12 +53,12 @@ final class UploadBuffer {
         return start;
     }
 
-    /** The offset after the last byte that has been read. */
+    /** Returns the offset after the last byte read. */
     long end() {
         return end;
     }
 
-    /** The length of the content; -1 while it is unknown. */
+    /** Returns the content length, or -1 while it is unknown. */
     long length() {
         if (isDataOver) {
             return end + trailer.remaining();
@@ -66,7 +66,7 @@ final class UploadBuffer {
         return data.size() < 0 ? -1 : data.size() + trailer.limit();
     }
 
-    /** Whether {@link #end} is the end of the content. */
+    /** Returns whether all content has been read. */
     boolean isAllRead() {
         return isDataOver && !trailer.hasRemaining();
     }
@@ -106,7 +106,7 @@ final class UploadBuffer {
         }
     }
 
-    /** Views of the bytes between two offsets, valid until these are released. */
+    /** Returns views of a byte range, which are valid until the range is released. */
     List<ByteBuffer> slice(long from, long to) {
         int first = (int) (from % ring.length);
         int count = (int) (to - from);
@@ -115,12 +115,12 @@ final class UploadBuffer {
         return beforeWrap == count ? List.of(head) : List.of(head, ByteBuffer.wrap(ring, 0, count - beforeWrap));
     }
 
-    /** The digest of the content before an offset, which is from {@link #start} to {@link #end}. */
+    /** Returns the digest of the content before an offset between {@link #start} and {@link #end}. */
     ByteString digestBefore(long offset) {
         return Sha256.peek(digest, slice(start, offset));
     }
 
-    /** Gives up the bytes before an offset. */
+    /** Releases the bytes before an offset. */
     void release(long offset) {
         slice(start, offset).forEach(digest::update);
         start = offset;

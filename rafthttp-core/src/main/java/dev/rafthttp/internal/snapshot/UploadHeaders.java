@@ -19,17 +19,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The headers of uploads. Those without our prefix are from the IETF's resumable uploads and RFC 9530, in the syntax of
- * RFC 8941.
+ * Formats and parses upload headers. Those without the X-Rafthttp prefix are defined by the IETF resumable uploads
+ * draft and RFC 9530, in RFC 8941 syntax.
  */
 public final class UploadHeaders {
     /**
-     * In an offer: the term and the index of the snapshot, in decimal, separated by a hyphen. Before them its group and
-     * a slash, if it has one. {@code ;inline} follows if the data belongs in the message.
+     * Offer request header: {@code [GROUP/]TERM-INDEX[;inline]}, in decimal. {@code inline} means that the data belongs
+     * in the message.
      */
     public static final String SNAPSHOT = "X-Rafthttp-Snapshot";
 
-    /** In the response to an offer: the digest of the bytes before {@link #OFFSET}. */
+    /** Offer response header: the digest of the bytes before {@link #OFFSET}. */
     public static final String STORED_DIGEST = "X-Rafthttp-Stored-Digest";
 
     public static final String LENGTH = "Upload-Length";
@@ -39,7 +39,7 @@ public final class UploadHeaders {
     public static final String CONTENT_DIGEST = "Content-Digest";
     public static final String REPR_DIGEST = "Repr-Digest";
 
-    /** In the response to an offer, as in RFC 7694: how parts may be compressed. */
+    /** Offer response header: the supported compression algorithms for parts (RFC 7694). */
     public static final String ACCEPT_ENCODING = "Accept-Encoding";
 
     public static final String CONTENT_ENCODING = "Content-Encoding";
@@ -61,15 +61,15 @@ public final class UploadHeaders {
     private final Function<String, @Nullable String> header;
 
     /**
-     * Reads headers. Each method throws {@link IllegalArgumentException} if its header is missing or malformed.
+     * Creates a parser. Its methods throw {@link IllegalArgumentException} for a missing or malformed header.
      *
-     * @param header gives a header by its name; null if there is none
+     * @param header returns the value of a header, or null
      */
     public UploadHeaders(Function<String, @Nullable String> header) {
         this.header = header;
     }
 
-    /** One member of a dictionary, among any others. */
+    /** Returns a pattern that matches one member of an RFC 8941 dictionary. */
     private static Pattern member(String form) {
         return Pattern.compile("(?:.*,\\s*)?" + form + "\\s*(?:[,;].*)?");
     }
@@ -96,12 +96,12 @@ public final class UploadHeaders {
                                 .array()) + ":";
     }
 
-    /** The value of {@link #CONTENT_DIGEST} for a body, such as that of a post. */
+    /** Returns the {@link #CONTENT_DIGEST} value for a body. */
     public static String crc32c(List<ByteBuffer> body) {
         return crc32c(Part.of("", 0, body).crc32c());
     }
 
-    /** Whether {@link #CONTENT_DIGEST} names a CRC32C, which {@link #isDamaged} then verifies. */
+    /** Returns whether {@link #CONTENT_DIGEST} contains a CRC32C for {@link #isDamaged} to verify. */
     public boolean hasChecksum() {
         return contentDigest().contains("crc32c");
     }
@@ -110,7 +110,7 @@ public final class UploadHeaders {
         return Objects.requireNonNullElse(header.apply(CONTENT_DIGEST), "");
     }
 
-    /** Whether a body has a CRC32C in {@link #CONTENT_DIGEST} that is not its own. Other algorithms are ignored. */
+    /** Returns whether a body fails its CRC32C in {@link #CONTENT_DIGEST}. Other algorithms are ignored. */
     public boolean isDamaged(List<ByteBuffer> body) {
         return hasChecksum()
                 && !(CRC32C.matcher(contentDigest()).matches()
@@ -121,7 +121,7 @@ public final class UploadHeaders {
         return "sha-256=:" + Base64.getEncoder().encodeToString(digest.toByteArray()) + ":";
     }
 
-    /** The offer of a request. */
+    /** Parses an offer request. */
     public Offer offer() {
         String expected = "TERM-INDEX or GROUP/TERM-INDEX, all decimal and below 2^64";
         Matcher name = match(SNAPSHOT, TERM_AND_INDEX, expected);
@@ -139,7 +139,7 @@ public final class UploadHeaders {
         }
     }
 
-    /** The response to an offer. */
+    /** Parses the response to an offer. */
     public Accepted accepted() {
         long limit = Long.parseLong(
                 match(LIMIT, MAX_APPEND_SIZE, "max-append-size=BYTES").group(1));
@@ -154,7 +154,7 @@ public final class UploadHeaders {
                         .split("[\\s,]+")));
     }
 
-    /** Whether a {@code PATCH} completes its upload. */
+    /** Returns whether a {@code PATCH} completes its upload. */
     public boolean isComplete() {
         String value = header.apply(COMPLETE);
         if (!TRUE.equals(value) && !FALSE.equals(value)) {
@@ -167,14 +167,14 @@ public final class UploadHeaders {
         return number(OFFSET);
     }
 
-    /** The checksum of a part. */
+    /** Parses the CRC32C of a part. */
     public int checksum() {
         return ByteBuffer.wrap(Base64.getDecoder()
                         .decode(match(CONTENT_DIGEST, CRC32C, "crc32c=:BASE64:").group(1)))
                 .getInt();
     }
 
-    /** The SHA-256 in a header. */
+    /** Parses a SHA-256 digest header. */
     public ByteString digest(String name) {
         return ByteString.copyFrom(Base64.getDecoder()
                 .decode(match(name, SHA_256, "sha-256=:BASE64:").group(1)));

@@ -4,26 +4,26 @@ import com.google.protobuf.ByteString;
 import dev.rafthttp.internal.protocol.Refusal;
 import java.util.List;
 
-/** The response of a member to an {@link UploadRequest}. */
+/** The response to an {@link UploadRequest}. */
 public sealed interface UploadResponse {
     /**
-     * An offer is accepted.
+     * Accepts an offer.
      *
-     * @param offset how many bytes the receiver has
-     * @param sha256 of these bytes
-     * @param encodings the algorithms with which parts may be compressed
+     * @param offset the number of bytes that the receiver has already stored
+     * @param sha256 the digest of the stored bytes
+     * @param encodings the supported compression algorithms for parts
      */
     record Accepted(String id, long offset, ByteString sha256, int maxPartBytes, List<String> encodings)
             implements UploadResponse {}
 
     /** A response without details. */
     enum Status implements UploadResponse {
-        /** The part is stored, the snapshot is taken, or the upload is deleted. */
+        /** The part was stored, the snapshot was accepted, or the upload was deleted. */
         DONE,
-        /** The receiver is at work. The sender repeats its request. */
+        /** The receiver is still working, and the sender should repeat the request. */
         PENDING
     }
 
-    /** A refusal, and its cause for people, with the numbers. */
+    /** A rejection with a human-readable explanation. */
     record Refused(Refusal refusal, String why) implements UploadResponse {}
 }

@@ -6,15 +6,15 @@ import static dev.rafthttp.internal.snapshot.UploadRequest.MIN_PART_BYTES;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How many bytes of an upload may be in flight, and how large its parts are. The window doubles with each round trip
- * while parts are confirmed quickly, and shrinks when they queue. So it fills a long link, and on a slow one no part
- * takes longer than a proxy or the next reset allows. Belongs to the upload's owner.
+ * Congestion window of an upload, which limits the bytes in flight and the part size. It doubles each round trip while
+ * parts are confirmed quickly, and shrinks when they queue. This saturates high-latency links, and keeps parts short
+ * enough on slow links to complete before a proxy timeout or connection reset. Confined to the upload's executor.
  */
 final class UploadWindow {
     private static final int MIN_BYTES = 2 * MIN_PART_BYTES;
     private static final int FIRST_BYTES = MAX_PARTS * MIN_PART_BYTES;
 
-    /** How long a part may take beyond three round trips, which a new connection needs, for the window to grow. */
+    /** The window grows if a part completes within this time plus the three round trips that a new connection needs. */
     private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private int maxPartBytes;
@@ -29,12 +29,12 @@ final class UploadWindow {
         return Math.min(maxPartBytes, Math.max(MIN_PART_BYTES, bytes / MAX_PARTS));
     }
 
-    /** Whether another part may be sent beside those in flight. */
+    /** Returns whether another part may be sent. */
     boolean allows(int parts, long bytesInFlight) {
         return parts < MAX_PARTS && bytesInFlight < bytes;
     }
 
-    /** The shortest time that a request has taken. */
+    /** Returns the shortest request duration so far. */
     long roundTripNanos() {
         return roundTripNanos;
     }
@@ -44,7 +44,7 @@ final class UploadWindow {
         resize(bytes);
     }
 
-    /** A request with so many bytes has succeeded. */
+    /** Adjusts the window after a successful request. */
     void confirmed(int partBytes, long tookNanos) {
         roundTripNanos = Math.min(roundTripNanos, tookNanos);
         long quick = 3 * roundTripNanos + QUEUE_NANOS;
@@ -59,7 +59,7 @@ final class UploadWindow {
         resize(bytes / 2);
     }
 
-    /** The link may have become much slower. */
+    /** Resets the window to its minimum, because the link may have become much slower. */
     void timedOut() {
         resize(MIN_BYTES);
     }

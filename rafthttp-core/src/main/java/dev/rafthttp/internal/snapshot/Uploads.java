@@ -32,21 +32,20 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The resumable uploads that a member receives. An upload that is over is remembered for the snapshot timeout, for a
- * sender that has missed the outcome.
+ * Manages inbound resumable uploads. A finished upload is remembered for the snapshot timeout, in case the sender
+ * missed the response.
  *
- * <p>Any thread. The state belongs to {@link #owner}, which writes to the disk and therefore never runs on a caller's
- * thread.
+ * <p>Thread-safe. {@link #owner} owns the state. It writes to disk, so it never runs on a caller's thread.
  */
 public final class Uploads {
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
-    /** Each snapshot may leave a file. Those of a sender that cost it less than so many bytes are limited in number. */
+    /** Every upload may leave a file, so the number of uploads below this size is limited per sender and group. */
     private static final int SMALL_BYTES = 256 << 10;
 
     private static final int MAX_SMALL = 64;
 
-    /** The same for all groups together: a member that returns gets a snapshot of each. */
+    /** The limit across all groups. A rejoining member receives a snapshot for each group. */
     private static final int MAX_SMALL_OF_GROUPS = 2 * SnapshotDelivery.MAX_PER_PEER;
 
     private static final long EXPIRY_PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -63,7 +62,7 @@ public final class Uploads {
 
     private boolean closed;
 
-    /** Nothing runs before {@link #start}. */
+    /** Creates an instance that is inactive until {@link #start}. */
     public Uploads(PeerEnvironment environment, SnapshotReceiver receiver) {
         this.environment = environment;
         this.receiver = receiver;
@@ -71,12 +70,12 @@ public final class Uploads {
         directory = new StagingDirectory(receiver);
     }
 
-    /** A new temporary file for the data of a snapshot. Any thread. */
+    /** Returns a new temporary file for snapshot data. */
     public StagedSnapshot stage() {
         return new StagedSnapshot(directory, receiver, environment.callback());
     }
 
-    /** Cleans the directory, now and from time to time. Call once, before the first request. */
+    /** Cleans up the directory now and periodically. Call once, before the first request. */
     public void start() {
         owner.execute(() -> {
             if (!closed) {
@@ -95,27 +94,27 @@ public final class Uploads {
         return environment.config().timers().snapshotTimeout().toNanos();
     }
 
-    /** The largest body of a part. */
+    /** Returns the maximum body size of a part. */
     public int maxPartBytes() {
         return UploadRequest.maxPartBytes(environment.memory().maxBytes() / 2);
     }
 
-    /** Whether a peer has an upload with an ID, so that the body of a part is worth reading. */
+    /** Returns whether a peer has an upload with this ID. Checked before reading the body of a part. */
     public boolean knows(Peer sender, String id) {
         InboundUpload upload = byId.get(id);
         return upload != null && upload.sender().id().equals(sender.id());
     }
 
-    /** The refusal of a request to an upload that is not {@linkplain #knows known}. */
+    /** Returns the rejection for an upload that is not {@linkplain #knows known}. */
     public static Refused unknown() {
         return new Refused(
                 Refusal.UNKNOWN_UPLOAD, "it has expired or been offered again, or this member has restarted");
     }
 
     /**
-     * Handles a request of a peer, without blocking.
+     * Handles a request without blocking.
      *
-     * @param responder told once. Must not throw. The body of a part is kept until then
+     * @param responder called once, and must not throw. The body of a part is retained until then
      */
     public void handle(Peer sender, UploadRequest request, Consumer<UploadResponse> responder) {
         owner.execute(() -> dispatch(sender, request, responder));
@@ -148,7 +147,7 @@ public final class Uploads {
         if (closed) {
             throw new SnapshotRejectedException(Refusal.NOT_RUNNING, "closed");
         }
-        // The peer of such an upload has been removed, and perhaps added again.
+        // Suspend the uploads of removed peers, which may have been added again since.
         uploads.stream().filter(upload -> upload.sender().isClosed()).forEach(InboundUpload::suspend);
         uploads.forEach(InboundUpload::abortIfNodeDetached);
         if (request instanceof ToUpload named) {
@@ -209,7 +208,10 @@ public final class Uploads {
         return upload;
     }
 
-    /** A sender runs fewer uploads than it has slots. So if all are taken, it has abandoned some, as by a restart. */
+    /**
+     * A sender runs fewer uploads than it has slots. If all are occupied, it has abandoned some, for example by
+     * restarting.
+     */
     private static void freeSlot(Peer sender, List<InboundUpload> active) throws SnapshotRejectedException {
         if (active.size() >= SnapshotDelivery.MAX_PER_GROUP) {
             active.stream()
@@ -240,7 +242,7 @@ public final class Uploads {
         }
     }
 
-    /** Ends the uploads. Their files stay for the next start. Does not block. */
+    /** Suspends all uploads without blocking. Their files are kept for resuming after a restart. */
     public void close() {
         owner.execute(() -> {
             closed = true;

@@ -9,11 +9,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time since which a peer has been active; etcd's {@code peerStatus}. A peer is active while a stream is attached.
- * Without a stream, it is active from a successful post until the next post that fails.
+ * Tracks since when a peer has been active; etcd's {@code peerStatus}. A peer is active while a stream is attached or,
+ * without streams, from a successful post until the next failed one.
  *
- * <p>Any thread. Changes are reported in order and without the lock: a thread that finds another one reporting leaves
- * its change to that one.
+ * <p>Thread-safe. Changes are reported in order and outside the lock. If another thread is already reporting, that
+ * thread also reports the new change.
  */
 final class Activity {
     private final Clock clock;
@@ -51,7 +51,7 @@ final class Activity {
         update(this::begin);
     }
 
-    /** The peer is silent. Its streams may stay open, but it is not active before it has been heard again. */
+    /** Marks a silent peer as inactive until it responds again, even if its streams remain open. */
     void unresponsive() {
         update(this::end);
     }
@@ -72,7 +72,7 @@ final class Activity {
         });
     }
 
-    /** The peer has been removed. From now on it is not active, whatever its last streams and posts do. */
+    /** Marks a removed peer as permanently inactive. */
     void close() {
         update(() -> {
             closed = true;

@@ -6,9 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the messages that are written or read together on one lane. Those of one type that follow each other make one
- * entry in the statistics, so that counters, also those of other threads, are touched once for many messages. One thread at a
- * time.
+ * Aggregates the counts of messages that are written or read together on one lane. Consecutive messages of one type are
+ * recorded in a single update, which reduces contention on shared counters. Not thread-safe.
  */
 public final class BatchCounter {
     private final Lane lane;
@@ -17,7 +16,7 @@ public final class BatchCounter {
     private int messages;
     private long bytes;
 
-    /** A kind of entry: {@link PeerStats#sent} or {@link PeerStats#received}. */
+    /** Receives the aggregated counts: {@link PeerStats#sent} or {@link PeerStats#received}. */
     @FunctionalInterface
     public interface Entry {
         void enter(Lane lane, MessageType type, int messages, long bytes);
@@ -28,11 +27,7 @@ public final class BatchCounter {
         this.entry = entry;
     }
 
-    /**
-     * Counts a message.
-     *
-     * @param frameBytes the size of its frame
-     */
+    /** Counts a message and the size of its frame. */
     public void add(MessageType typeOfNext, long frameBytes) {
         if (typeOfNext != type) {
             enter();
@@ -42,7 +37,7 @@ public final class BatchCounter {
         bytes += frameBytes;
     }
 
-    /** Enters what has been counted since the last entry. */
+    /** Records the pending counts. */
     public void enter() {
         if (messages > 0) {
             int counted = messages;

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs messages to and from a peer that were dropped: one line per interval for each reason. Thread-safe. */
+/** Logs dropped messages to and from a peer, rate-limited per reason. Thread-safe. */
 final class DropLog {
     private static final Logger LOG = LoggerFactory.getLogger(DropLog.class);
 
@@ -30,7 +30,7 @@ final class DropLog {
         }
     }
 
-    /** Logs a message to the peer that was dropped. */
+    /** Logs a dropped outbound message. */
     void sending(Lane lane, long group, Message m, DropReason reason) {
         if (reason != DropReason.TOO_LARGE) {
             dropped("to", lane, group, m, reason, "");
@@ -48,7 +48,7 @@ final class DropLog {
         return "message of " + envelope.message().getSerializedSize() + " bytes is too large" + detail;
     }
 
-    /** Logs a message of the peer that was dropped because Raft is too slow. */
+    /** Logs an inbound message that was dropped because Raft is too slow. */
     void received(Lane lane, long group, Message m, DropReason reason) {
         dropped("from", lane, group, m, reason, "");
     }
@@ -68,7 +68,7 @@ final class DropLog {
         }
     }
 
-    /** Logs a message that came on a stream of the peer and breaks a rule. */
+    /** Logs a stream message that failed validation. */
     void refused(Lane lane, long group, Message m, DropReason reason) {
         long suppressed = acquire(reason);
         if (suppressed >= 0) {

@@ -2,12 +2,12 @@ package dev.rafthttp.internal.stats;
 
 import java.util.Arrays;
 
-/** Keeps the last few durations, to compute quantiles. Guarded by its own lock, taken once per duration. */
+/** Computes quantiles over the most recent durations. Thread-safe. */
 final class DurationWindow {
     private final long[] nanos;
     private long recorded;
 
-    /** @param kept how many durations are kept */
+    /** @param kept the window size */
     DurationWindow(int kept) {
         nanos = new long[kept];
     }
@@ -16,17 +16,16 @@ final class DurationWindow {
         nanos[(int) (recorded++ % nanos.length)] = duration;
     }
 
-    /** Whether at least half as many durations have been recorded as are kept. */
     synchronized boolean isHalfFull() {
         return recorded * 2 >= nanos.length;
     }
 
-    /** The median, in nanoseconds; 0 without any duration. */
+    /** Returns the median in nanoseconds, or 0 if the window is empty. */
     long median() {
         return quantile(0.5);
     }
 
-    /** The duration that the given part (0 to 1) of them does not exceed, in nanoseconds; 0 without any duration. */
+    /** Returns a quantile (0 to 1) in nanoseconds, or 0 if the window is empty. */
     synchronized long quantile(double part) {
         int count = (int) Math.min(recorded, nanos.length);
         if (count == 0) {

@@ -5,23 +5,23 @@ import dev.rafthttp.internal.config.TransportConfig;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The timeouts towards one peer: their configured floors, plus what the link's measured round trips call for.
+ * Computes the timeouts for one peer: the configured minimum plus a margin based on measured round trips.
  *
- * <p>To tell Raft that a peer is unreachable is cheap, so that comes early, and follows the lowest recent round trip: a queue delays
- * acknowledgements, but leaves no gaps between them. To close a stream puts messages in doubt, so that comes late, and leaves TCP
- * time to retransmit, by its own estimate of RFC 6298.
+ * <p>Reporting a peer as unreachable is cheap, so it happens early and uses the lowest recent round trip. Queueing
+ * delays acknowledgements but does not widen the gaps between them. Closing a stream puts messages in doubt, so it
+ * happens late and allows for TCP retransmissions, estimated as in RFC 6298.
  *
- * <p>Any thread. Guarded by its own lock, which is taken a few times per tick.
+ * <p>Thread-safe. The lock is acquired only a few times per tick.
  */
 public final class FailureDetector {
 
     /** A segment that is lost three times arrives after 1 + 2 + 4 retransmission timeouts. */
     private static final int RETRANSMISSION_TIMEOUTS = 7;
 
-    /** TCP, TLS 1.2 and the request. */
+    /** TCP handshake, TLS 1.2 handshake and the request. */
     private static final int ROUND_TRIPS_OF_A_DIAL = 4;
 
-    /** So that a peer which once took a minute to respond is not waited for all day. */
+    /** Caps the margin, so that one very slow response cannot inflate the timeouts indefinitely. */
     private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final TransportConfig config;
@@ -34,7 +34,7 @@ public final class FailureDetector {
         this.config = config;
     }
 
-    /** Takes a round trip that has not waited behind entries. */
+    /** Records a round trip that did not queue behind entries. */
     synchronized void measured(long nanos) {
         recent.record(nanos);
         lowest = recent.quantile(0);
@@ -42,11 +42,10 @@ public final class FailureDetector {
         smoothed = smoothed == 0 ? nanos : (7 * smoothed + nanos) / 8;
     }
 
-    /** The silence, in nanoseconds, after which Raft is told that the peer is unreachable. */
+    /** Returns the silence in nanoseconds after which the peer is reported as unreachable. */
     public synchronized long reportNanos(Dialect dialect) {
         long floor = config.timers().unreachableTimeout().toNanos();
-        // WIRE: an idle stream of batches is acknowledged once per link heartbeat. etcd writes one every third of its
-        // read timeout.
+        // WIRE: an idle batched stream is acknowledged once per link heartbeat. etcd sends three per read timeout.
         long adjusted = dialect == Dialect.PUSH
                 ? Math.min(
                         Math.max(
@@ -57,14 +56,14 @@ public final class FailureDetector {
         return adjusted + Math.min(MAX_MARGIN_NANOS, 3 * lowest);
     }
 
-    /** The silence, in nanoseconds, after which a stream or post is closed. */
+    /** Returns the silence in nanoseconds after which a stream or post is closed. */
     public synchronized long closeNanos(long floorNanos) {
-        // One link heartbeat that has waited for a suspended peer says little about the link.
+        // Limit the effect of an outlier, such as a link heartbeat that waited for a suspended peer.
         long timeout = Math.min(smoothed + 4 * variation, 3 * lowest + TimeUnit.SECONDS.toNanos(1));
         return floorNanos + Math.min(MAX_MARGIN_NANOS, RETRANSMISSION_TIMEOUTS * timeout);
     }
 
-    /** How long a dial may take, in nanoseconds. */
+    /** Returns the dial timeout in nanoseconds. */
     public synchronized long dialNanos(long floorNanos) {
         return floorNanos + Math.min(MAX_MARGIN_NANOS, ROUND_TRIPS_OF_A_DIAL * smoothed);
     }

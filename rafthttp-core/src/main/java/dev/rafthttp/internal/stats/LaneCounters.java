@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
-/** Counts what became of the messages of one lane, and keeps the lane's last failure. Any thread. */
+/** Counts the message outcomes of one lane, and keeps its last failure. Thread-safe. */
 final class LaneCounters {
     private static final DropReason[] REASONS = DropReason.values();
 
@@ -71,13 +71,13 @@ final class LaneCounters {
         mismatches.incrementAndGet();
     }
 
-    /** A dial or post failed, or a stream closed. */
+    /** Records a failed dial, a failed post or a closed stream. */
     void failed(Instant time, Throwable cause) {
         String message = cause.getMessage();
         lastFailure = new LaneFailure(time, message == null ? Failures.brief(cause) : message);
     }
 
-    /** Every reason that occurred, with its count. */
+    /** Returns the nonzero drop counts. */
     private Map<DropReason, Long> dropped() {
         Map<DropReason, Long> counts = new EnumMap<>(DropReason.class);
         for (DropReason reason : REASONS) {
@@ -89,9 +89,9 @@ final class LaneCounters {
         return Map.copyOf(counts);
     }
 
-    /** The lane's status now. The parameters are what only the lane's owner knows. */
+    /** Returns the lane's status, combining the counters with the state that its owner supplies. */
     LaneStatus status(boolean attached, int queuedMessages, long queuedBytes, long underWay) {
-        // In this order, so that no message is seen as delivered before it is seen as sent.
+        // Read before the sent count, so that no message appears delivered before it appears sent.
         long deliveredSoFar = delivered.get();
         long inDoubtSoFar = inDoubt.get();
         return new LaneStatus(

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** The listeners of a transport. Passes each event to all of them, and keeps what they throw from the transport. Any thread. */
+/** Dispatches events to a transport's listeners, and isolates the transport from their exceptions. Thread-safe. */
 public final class Listeners {
 
     private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
@@ -31,7 +31,7 @@ public final class Listeners {
         this.log = new LogLimiter(clock::nanoTime);
     }
 
-    /** Asks each listener for its listener of a peer. */
+    /** Collects the per-peer listeners for a peer. */
     OfPeer forPeer(MemberId id) {
         List<PeerListener> found = new ArrayList<>();
         all.forEach(
@@ -39,7 +39,7 @@ public final class Listeners {
         return new OfPeer(found.toArray(PeerListener[]::new));
     }
 
-    /** A message to a member that is not a peer was dropped. */
+    /** Reports a dropped message whose destination is not a peer. */
     public void droppedForUnknown(MemberId id, long group, MessageType type) {
         Lane lane = group == Envelope.NO_GROUP ? Lane.of(type) : Lane.inGroup(type);
         all.forEach(each -> guarded(
@@ -73,7 +73,7 @@ public final class Listeners {
             }
         }
 
-        /** For the message path, where no lambda may be allocated. */
+        /** Avoids allocating a lambda on the message path. */
         void tellMessages(Direction direction, Lane lane, MessageType type, int messages, long bytes) {
             for (PeerListener each : listeners) {
                 try {

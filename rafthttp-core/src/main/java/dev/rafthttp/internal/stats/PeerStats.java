@@ -43,11 +43,11 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The one place for the events between this member and a peer. Each is recorded here once, by the class that notices it. This class
- * counts it for the status, passes it to the listeners, logs it, and reports it to Raft.
+ * Records all events for one peer: counts them, notifies the listeners, logs them and reports them to Raft. Each event
+ * is recorded once, by the class that detects it.
  *
- * <p>Any thread. No method blocks or throws. {@link #sent} and {@link #received} are on the message path, called by a
- * {@link BatchCounter}, and neither lock nor allocate.
+ * <p>Thread-safe. No method blocks or throws. {@link #sent} and {@link #received} are called by a {@link BatchCounter}
+ * on the message path, and neither lock nor allocate.
  */
 public class PeerStats {
     private static final Logger LOG = LoggerFactory.getLogger(PeerStats.class);
@@ -80,12 +80,7 @@ public class PeerStats {
     /** False for etcd's dialect, and for a peer whose acknowledgements do not count link heartbeats. */
     private volatile boolean hasStreamRoundTrips;
 
-    /**
-     * Begins with all counts at zero.
-     *
-     * @param config names this member, and says when a peer is slow
-     * @param dialect decides which member dials the peer's streams
-     */
+    /** @param dialect determines which member dials the peer's streams */
     public PeerStats(
             TransportConfig config,
             MemberId peer,
@@ -122,22 +117,22 @@ public class PeerStats {
     // Messages to the peer.
 
     /**
-     * Messages are being written: they were encoded for a stream, or the post of one has begun.
+     * Records messages that were encoded for a stream, or whose post has begun.
      *
-     * @param messages how many there are, all of this type
-     * @param bytes the size of their frames or of the post
+     * @param messages the number of messages, all of this type
+     * @param bytes the total size of their frames, or the size of the post
      */
     public void sent(Lane lane, MessageType type, int messages, long bytes) {
         counters(lane).sent(messages);
         listeners.tellMessages(Direction.OUTBOUND, lane, type, messages, bytes);
     }
 
-    /** The peer has confirmed messages of a stream. */
+    /** Records stream messages that the peer has acknowledged. */
     public void delivered(Lane lane, long messages) {
         counters(lane).delivered(messages);
     }
 
-    /** A stream has closed, or a post has failed, and nobody knows whether the peer has these messages. */
+    /** Records messages whose delivery is unknown because a stream closed or a post failed. */
     public void inDoubt(Lane lane, long messages) {
         if (messages > 0) {
             counters(lane).inDoubt(messages);
@@ -148,7 +143,7 @@ public class PeerStats {
         }
     }
 
-    /** A message to the peer is dropped. A group gets its own report, or all groups would take the peer for unreachable. */
+    /** Records a dropped outbound message. Group drops are reported per group, so that other groups are unaffected. */
     public void dropped(Lane lane, long group, Message m, DropReason reason) {
         dropped(
                 lane,
@@ -184,9 +179,9 @@ public class PeerStats {
     }
 
     /**
-     * A message to the peer is dropped because of its size.
+     * Records an outbound message that was dropped for exceeding a size limit.
      *
-     * @param isPeersLimit whether the peer has stated the limit. If false, it is this member's
+     * @param isPeersLimit whether the limit is the peer's rather than this member's
      */
     public void tooLarge(Lane lane, Envelope envelope, int limit, boolean isPeersLimit) {
         String cause = dropLog.tooLarge(lane, envelope, limit, isPeersLimit);
@@ -195,12 +190,12 @@ public class PeerStats {
         dropped(lane, envelope.group(), envelope.message(), DropReason.TOO_LARGE, cause, false);
     }
 
-    /** The peer has dropped messages of a group from its backlog, and has counted them itself. */
+    /** Reports that the peer has dropped messages from a group's backlog. The peer counts them itself. */
     public void droppedByPeer(long group) {
         reports.dropped(peer, group, DropReason.BACKLOG_FULL);
     }
 
-    /** The peer has rejected messages from a stream. It counts them itself. */
+    /** Reports that the peer has rejected stream messages. The peer counts them itself. */
     public void rejectedByPeer() {
         if (!closed) {
             outage.lost();
@@ -221,7 +216,7 @@ public class PeerStats {
 
     // Streams to the peer.
 
-    /** A stream to the peer is attached. */
+    /** Records that an outbound stream was attached. */
     public void attached(StreamType type) {
         // The peer may have restarted with another version.
         hasStreamRoundTrips = false;
@@ -233,7 +228,7 @@ public class PeerStats {
         listeners.tell(each -> each.streamOpened(type, Direction.OUTBOUND));
     }
 
-    /** A stream to the peer that was attached has closed. */
+    /** Records the loss of an attached outbound stream. */
     public void detached(StreamType type, Throwable cause) {
 
         delay.detached(type.lane());
@@ -250,29 +245,27 @@ public class PeerStats {
         listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
     }
 
-    /** A stream to the peer that was attached has ended properly, because this member opens it again. */
+    /** Records the graceful close of an outbound stream. */
     public void finished(StreamType type, Throwable cause) {
 
         activity.detached();
         listeners.tell(each -> each.streamClosed(type, Direction.OUTBOUND, cause));
     }
 
-    /**
-     * A lane failed because of this member: its encoder, its sink, or other code of the transport threw an exception.
-     */
+    /** Records a local failure of a lane, such as an exception from its encoder or sink. */
     public void failed(StreamType type, Throwable cause) {
         listeners.tell(each -> each.streamFailed(type.lane()));
         LOG.error("the {} lane to peer {} failed; its stream is closed", type.label(), peer, cause);
     }
 
-    /** A stream that this member dialed has failed. */
+    /** Records the loss of a stream that this member dialed. */
     public void dialedStreamLost(StreamType type, Throwable cause) {
         if (!closed) {
             outageLog.streamLost(type, cause);
         }
     }
 
-    /** A dial of one of the peer's streams failed. */
+    /** Records a failed dial. */
     public void dialFailed(StreamType type, URI url, RaftTransportException cause) {
         failure(type.lane(), cause);
         outage.dialFailed();
@@ -283,17 +276,16 @@ public class PeerStats {
         dialAbandoned(type, cause);
     }
 
-    /** A dial that the coupler has asked for is not made. */
+    /** Notifies the listeners that a dial has failed or been canceled. */
     public void dialAbandoned(StreamType type, RaftTransportException cause) {
         listeners.tell(each -> each.dialFailed(type, cause));
     }
 
-    /** The peer has announced its version. */
     public void versionAnnounced(ServerVersion version) {
         listeners.tell(each -> each.versionAnnounced(version));
     }
 
-    /** A link heartbeat of a stream got a response. */
+    /** Records the round-trip time of a link heartbeat. */
     public void roundTrip(StreamType type, long nanos) {
         if (!hasStreamRoundTrips) {
             hasStreamRoundTrips = true;
@@ -307,19 +299,19 @@ public class PeerStats {
         listeners.tell(each -> each.roundTrip(type.lane(), nanos));
     }
 
-    /** The oldest message of a lane has waited for so long. */
+    /** Records the age of a lane's oldest queued message. */
     public void waited(StreamType type, long nanos) {
         delay.waited(type.lane(), nanos);
     }
 
-    // Posts to the peer, with and without data.
+    // Posts and snapshots to the peer.
 
-    /** The peer has taken a message that was posted. */
+    /** Records a successful post. */
     public void posted(Message m) {
         posted(Envelope.NO_GROUP, m);
     }
 
-    /** The same for a post or upload of any group. */
+    /** Overload for a post or upload in any group. */
     public void posted(long group, Message m) {
         counters(Lane.PIPELINE).delivered(1);
         activity.posted();
@@ -330,12 +322,12 @@ public class PeerStats {
         }
     }
 
-    /** A post got a response other than success. Its message counts as dropped only if the peer itself says so. */
+    /** Records an error response to a post. The message counts as dropped only if the peer itself rejected it. */
     public void postRefused(Message m, RaftTransportException cause) {
         postRefused(Envelope.NO_GROUP, m, cause);
     }
 
-    /** The same for a post or upload of any group. */
+    /** Overload for a post or upload in any group. */
     public void postRefused(long group, Message m, RaftTransportException cause) {
         if (cause.getCause() instanceof RefusalResponse response && !response.isDefinite()) {
             inDoubt(Lane.PIPELINE, 1);
@@ -351,15 +343,15 @@ public class PeerStats {
     }
 
     /**
-     * A post got no response.
+     * Records a post that received no response.
      *
-     * @param begun whether a part of it may have been written
+     * @param begun whether the message may have been partly written
      */
     public void postFailed(Message m, boolean begun, Throwable cause) {
         postFailed(Envelope.NO_GROUP, m, begun, cause);
     }
 
-    /** The same for a post or upload of any group. */
+    /** Overload for a post or upload in any group. */
     public void postFailed(long group, Message m, boolean begun, Throwable cause) {
         if (!closed && !activity.hasStreams()) {
             outageLog.failed("cannot post to peer " + peer + ": " + Failures.brief(cause));
@@ -384,7 +376,7 @@ public class PeerStats {
         }
     }
 
-    /** A snapshot with its data begins to be sent or received. {@link #snapshotEnded} must follow. */
+    /** Records the start of a snapshot transfer in either direction. {@link #snapshotEnded} must follow. */
     public SnapshotMeter snapshotBegun(boolean outbound, long group, long term, long index) {
         SnapshotMeter meter = new SnapshotMeter(outbound, group, term, index, clock, this);
         snapshots.add(meter);
@@ -416,17 +408,17 @@ public class PeerStats {
     // Messages and streams from the peer.
 
     /**
-     * Messages of the peer were given to Raft or to a backlog in front of it.
+     * Records messages that were delivered to Raft or to a backlog.
      *
-     * @param messages how many there were, all of this type
-     * @param bytes the size of their frames or of the post
+     * @param messages the number of messages, all of this type
+     * @param bytes the total size of their frames, or the size of the post
      */
     public void received(Lane lane, MessageType type, int messages, long bytes) {
         received.add(messages);
         listeners.tellMessages(Direction.INBOUND, lane, type, messages, bytes);
     }
 
-    /** A message of the peer is dropped instead of given to Raft. A rejected post is logged with its response. */
+    /** Records a dropped inbound message. Rejected posts are logged where the response is sent. */
     public void droppedReceived(Lane lane, long group, Message m, DropReason reason) {
         counters(lane).dropped(reason);
         listeners.tell(each -> each.dropped(Direction.INBOUND, lane, group, m.getType(), reason));
@@ -441,7 +433,7 @@ public class PeerStats {
         }
     }
 
-    /** Raft failed to take a message of the peer. A failed post is logged where the response is sent. */
+    /** Records a failure of the Raft callback. Failed posts are logged where the response is sent. */
     public void processFailed(Lane lane, MessageType type, Throwable failure) {
         listeners.tell(each -> each.processFailed(lane, type));
         long suppressed = lane == Lane.PIPELINE ? -1 : processLog.acquire();
@@ -456,7 +448,7 @@ public class PeerStats {
         }
     }
 
-    /** A stream that the peer writes is accepted. */
+    /** Records that an inbound stream was accepted. */
     public void accepted(StreamType type) {
         LOG.debug("opened the {} stream from peer {}", type.label(), peer);
         outageLog.expectShutdown(false);
@@ -466,12 +458,12 @@ public class PeerStats {
         }
     }
 
-    /** A stream that the peer writes is open. */
+    /** Records that an inbound stream is in use. */
     public void begun(StreamType type) {
         listeners.tell(each -> each.streamOpened(type, Direction.INBOUND));
     }
 
-    /** An accepted stream that the peer writes has closed. */
+    /** Records that an inbound stream has closed. */
     public void ended(StreamType type, Throwable cause) {
         if (dialect == Dialect.ETCD) {
             activity.detached();
@@ -481,12 +473,15 @@ public class PeerStats {
         listeners.tell(each -> each.streamClosed(type, Direction.INBOUND, cause));
     }
 
-    /** The peer has closed a stream that it writes  gracefully. */
+    /** Records that the peer has closed an inbound stream gracefully. */
     public void closedGracefully() {
         outageLog.expectShutdown(true);
     }
 
-    /** Logs the end of a stream that the peer writes. Unless its content was at fault, that is routine or part of an outage. */
+    /**
+     * Logs the close of an inbound stream. Warns only about invalid content and errors, because other closes are
+     * routine or part of an outage.
+     */
     public void logInboundClosed(StreamType type, Object address, Throwable cause) {
         boolean isBroken = cause instanceof Error
                 || (cause instanceof RaftTransportException failure
@@ -497,19 +492,19 @@ public class PeerStats {
                 .log("closed the {} stream from peer {} at {}: {}", type.label(), peer, address, Failures.brief(cause));
     }
 
-    /** A stream of the peer brought bytes that are not a frame. */
+    /** Records a corrupt frame on an inbound stream. */
     public void corrupt(StreamType type) {
         listeners.tell(each -> each.streamCorrupted(type.lane()));
     }
 
-    /** Another member's certificate came with a request in the peer's name, which was refused. */
+    /** Counts a request in the peer's name that was rejected for using another member's certificate. */
     public void impersonated() {
         impersonated.increment();
     }
 
-    // The peer as a whole.
+    // Peer lifecycle and health.
 
-    /** The peer has been added. It may have been removed meanwhile. */
+    /** Notifies the listeners that the peer was added. Tolerates a concurrent removal. */
     public void started(Supplier<PeerStatus> status) {
         listeners.tell(each -> each.started(status));
         if (closed) {
@@ -517,69 +512,68 @@ public class PeerStats {
         }
     }
 
-    /** The timeouts that follow from the round trips. */
     public FailureDetector detector() {
         return detector;
     }
 
-    /** The peer's streams are open, but it has been silent for so long that Raft should know. */
+    /** Reports a peer as unreachable because its open streams are silent. */
     public void silent() {
         if (!closed) {
             outage.lost();
         }
     }
 
-    /** The peer has been silent for so long that it no longer counts as active. */
+    /** Marks a peer as inactive after prolonged silence. */
     public void unresponsive(long silenceNanos) {
         activity.unresponsive();
         outageLog.failed("peer " + peer + " has been silent for " + silenceNanos / 1_000_000 + " ms");
     }
 
-    /** A peer that was {@link #silent} has been heard again. */
+    /** Records that a {@link #silent} peer is responding again. */
     public void responsive() {
         activity.responsive();
         outage.ended();
         outageLog.reached();
     }
 
-    /** Whether the stream that is about to be attached to a lane consists of finite posts. */
+    /** Records whether the lane's next stream is batched. */
     public void batched(StreamType type, boolean isBatched) {
         counters(type.lane()).batched(isBatched);
     }
 
-    /** What the stream that is about to be attached to a lane has, or the last snapshot. */
+    /** Records the encoding of the lane's next stream, or of the latest snapshot. */
     public void negotiated(Lane lane, boolean hasChecksums, Optional<String> compression) {
         counters(lane).negotiated(hasChecksums, compression);
     }
 
-    /** Bytes to the peer have passed a compressor, or have been passed through beside it. */
+    /** Records the sizes of outbound data before and after compression, including data that was left uncompressed. */
     public void compressed(Lane lane, int before, int after) {
         counters(lane).compressed(before, after);
     }
 
-    /** Bytes from the peer were damaged on their way. */
+    /** Counts inbound data that was corrupted in transit. */
     public void checksumMismatch(Lane lane) {
         counters(lane).checksumMismatch();
     }
 
-    /** Whether the link heartbeats of streams measure the round trip, so that probes need not. */
+    /** Returns whether link heartbeats measure the round trip, which makes probes unnecessary. */
     public boolean hasStreamRoundTrips() {
         return hasStreamRoundTrips;
     }
 
-    /** The peer was probed. */
+    /** Records the result of a probe. */
     public void probed(ProbeStatus status) {
         probe = status;
         if (status.healthy()) {
             listeners.tell(each -> each.roundTrip(Lane.PIPELINE, status.roundTripNanos()));
-            if (!hasStreamRoundTrips) { // Nothing else shows a round trip.
+            if (!hasStreamRoundTrips) { // Probes are the only round-trip source.
                 delay.roundTrip(Lane.PIPELINE, status.roundTripNanos());
                 detector.measured(status.roundTripNanos());
             }
         }
     }
 
-    /** Decides whether the peer is slow, and reports a change. To be called several times per second. */
+    /** Reevaluates whether the peer is slow, and reports any change. Call several times per second. */
     public void evaluate() {
         delay.evaluate(clock.nanoTime()).filter(changed -> !closed).ifPresent(this::slowness);
     }
@@ -596,7 +590,7 @@ public class PeerStats {
         reports.slow(peer, now);
     }
 
-    /** The peer has been removed, or the transport is closing. From now on, Raft is told only how snapshots end. */
+    /** Marks the peer as removed or closed. From now on, only snapshot outcomes are reported to Raft. */
     public void close() {
         closed = true;
         outage.close();
@@ -613,39 +607,39 @@ public class PeerStats {
         counters(lane).failed(clock.now(), cause);
     }
 
-    // Questions about the entries.
+    // Queries.
 
-    /** The counts of a lane. The parameters after the lane are what only the lane itself knows. */
+    /** Returns a lane's status, combining its counters with the state that the lane supplies. */
     public LaneStatus status(Lane lane, boolean attached, int queuedMessages, long queuedBytes, long underWay) {
         return counters(lane).status(attached, queuedMessages, queuedBytes, underWay);
     }
 
-    /** The snapshots that are under way, the oldest first. */
+    /** Returns the snapshots in flight, oldest first. */
     public List<SnapshotProgress> snapshots() {
         return snapshots.stream().map(SnapshotMeter::progress).toList();
     }
 
-    /** How long messages to the peer take; empty before the first evaluation. */
+    /** Returns the link's delay statistics, or empty before the first evaluation. */
     public Optional<LinkStatus> link() {
         return delay.status();
     }
 
-    /** How many messages of the peer were given to Raft. */
+    /** Returns the number of messages delivered to Raft. */
     public long received() {
         return received.sum();
     }
 
-    /** How many requests in the peer's name were refused because of their certificates. */
+    /** Returns the number of requests in the peer's name that were rejected because of their certificates. */
     public long impersonations() {
         return impersonated.sum();
     }
 
-    /** The time since which the peer has been active; empty if it is not active. */
+    /** Returns when the peer became active, or empty if it is inactive. */
     public Optional<Instant> activeSince() {
         return activity.since();
     }
 
-    /** The result of the last probe; empty before the first. */
+    /** Returns the result of the last probe, or empty before the first. */
     public Optional<ProbeStatus> probe() {
         return Optional.ofNullable(probe);
     }

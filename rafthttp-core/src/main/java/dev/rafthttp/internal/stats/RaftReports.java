@@ -22,12 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports events to the Raft node. Each report runs on the executor, never on the thread that noticed the event,
- * because that thread may be inside {@code send}. An exception that Raft throws is only logged; an error of the JVM
- * also goes to the uncaught exception handler ({@link FatalErrors}). Any thread.
+ * Reports events to the Raft node. Reports always run on the executor, because the thread that detected the event may
+ * be inside {@code send}. Exceptions from Raft are logged; JVM errors also go to the uncaught exception handler ({@link
+ * FatalErrors}). Thread-safe.
  *
- * <p>Reports about the state of peers run one after the other. So Raft hears of changes in their order, and a fault that hits all
- * peers together does not take a thread for each.
+ * <p>Peer state reports run serially. This preserves their order, and a fault that affects all peers does not occupy
+ * one thread per peer.
  *
  * <p>The removal of this member is reported only once, and remembered.
  */
@@ -51,27 +51,26 @@ public final class RaftReports {
         this.clock = clock;
     }
 
-    /** A peer cannot be reached. */
     public void unreachable(MemberId peer) {
         reportInTurn("peer " + peer + " is unreachable", () -> raft.reportUnreachable(peer));
     }
 
-    /** A peer became slow, or is no longer slow. */
+    /** Reports that a peer has become slow or has recovered. */
     public void slow(MemberId peer, LinkStatus link) {
         reportInTurn(
                 "peer " + peer + " is " + (link.slow() ? "slow" : "no longer slow"), () -> raft.reportSlow(peer, link));
     }
 
-    /** The sending of a snapshot has ended. */
+    /** Reports the outcome of an outbound snapshot. */
     public void snapshot(Envelope snapshot, SnapshotStatus status) {
         String what = "a snapshot" + LogText.ofGroup(snapshot.group()) + " to peer " + snapshot.peer() + " ended with "
                 + status;
-        // Thousands of groups can end their snapshots at once, and must not take a thread each.
+        // Thousands of group snapshots can end at once, and must not occupy one thread each.
         (snapshot.group() == Envelope.NO_GROUP ? executor : inTurn)
                 .execute(() -> run(what, () -> raft.reportSnapshot(snapshot, status)));
     }
 
-    /** A message of a group was dropped. Nothing is added while an equal report waits. */
+    /** Reports a dropped group message, unless an identical report is already pending. */
     public void dropped(MemberId peer, long group, DropReason reason) {
         Drop drop = new Drop(peer, group, reason);
         if (waitingDrops.add(drop)) {
@@ -82,7 +81,7 @@ public final class RaftReports {
         }
     }
 
-    /** A peer says that this member has been removed. Only the first call is reported. */
+    /** Reports that this member has been removed, according to a peer. Only the first call has an effect. */
     public void removed(RemovedMemberException cause) {
         Removal told = new Removal(cause.reportedBy(), clock.now(), cause.getMessage());
         if (removal.compareAndSet(null, told)) {
@@ -90,7 +89,7 @@ public final class RaftReports {
         }
     }
 
-    /** The first peer that said that this member has been removed, and its words; empty if no peer has said so. */
+    /** Returns the first report of this member's removal, if any. */
     public Optional<Removal> removal() {
         return Optional.ofNullable(removal.get());
     }

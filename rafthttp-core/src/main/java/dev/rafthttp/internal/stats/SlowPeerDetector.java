@@ -9,26 +9,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a peer is slow: whether messages to it take much longer than usual, or are lost again and again.
+ * Detects a slow peer: one whose delay is far above its baseline, or whose streams are lost repeatedly.
  *
  * <ul>
- *   <li><b>The delay</b> is the median of the last round trips on the slowest lane, plus the median of how long the
- *       oldest queued message waited. Medians ignore what happens once, such as a garbage collection of the peer.
- *   <li><b>The usual delay</b> is the lowest of the last half hour to hour. So a peer that is far away is not slow. A
- *       longer delay becomes usual after an hour.
- *   <li><b>Lost streams</b> count if messages were in doubt at their end.
+ *   <li><b>The delay</b> is the median recent round trip on the slowest lane, plus the median age of the oldest
+ *       queued message. Medians ignore isolated events, such as a GC pause on the peer.
+ *   <li><b>The baseline</b> is the lowest delay in the last 30 to 60 minutes, so a distant peer is not slow. A higher
+ *       delay becomes the baseline within an hour.
+ *   <li><b>Lost streams</b> count only if they left messages in doubt.
  * </ul>
  *
- * <p>Any thread. Guarded by its own lock, which is taken a few times per link heartbeat, and never for a message.
+ * <p>Thread-safe. The lock is acquired a few times per link heartbeat, and never per message.
  */
 final class SlowPeerDetector {
-    /** A slow peer is well again below this score. A score that varies around 1 therefore changes nothing. */
+    /** A slow peer recovers below this score. The hysteresis prevents flapping around 1. */
     private static final double WELL = 0.5;
 
-    /** There is one round trip per link heartbeat interval. So a longer delay decides after 3.5 s by default. */
+    /** With one sample per link heartbeat, the median reflects a higher delay after 3.5 s by default. */
     private static final int KEPT = 13;
 
-    /** With a probe every 3 s, a longer delay decides after 9 s. */
+    /** With one probe every 3 s, the median reflects a higher delay after 9 s. */
     private static final int KEPT_PROBES = 5;
 
     /** This many lost streams within {@link #LOST_NANOS} make a peer slow. */
@@ -36,7 +36,7 @@ final class SlowPeerDetector {
 
     private static final long LOST_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Streams that are lost within this time have one cause, such as a restart of the peer, and count as one. */
+    /** Streams lost within this time count once, because they share a cause such as a peer restart. */
     private static final long ONE_CAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final long limitNanos;
@@ -49,12 +49,12 @@ final class SlowPeerDetector {
     private long evaluatedNanos;
     private @Nullable LinkStatus status;
 
-    /** The last measurements of one lane. */
+    /** The recent measurements of one lane. */
     private static final class Measured {
         private final DurationWindow roundTrips;
         private final DurationWindow waits = new DurationWindow(KEPT);
 
-        /** The longest time that a message has waited since the last evaluation. */
+        /** The longest queueing delay since the last evaluation. */
         private long longestWait;
 
         Measured(Lane lane) {
@@ -62,7 +62,7 @@ final class SlowPeerDetector {
         }
     }
 
-    /** The lowest delay of the last half hour to hour. */
+    /** Tracks the lowest delay in the last 30 to 60 minutes. */
     private static final class Lowest {
         private static final long HALF_NANOS = TimeUnit.MINUTES.toNanos(30);
 
@@ -83,7 +83,7 @@ final class SlowPeerDetector {
             now = Math.min(now, delay);
         }
 
-        /** The lowest delay; 0 before the first. */
+        /** Returns the lowest delay, or 0 if none has been recorded. */
         long nanos() {
             long lowest = Math.min(before, now);
             return lowest == Long.MAX_VALUE ? 0 : lowest;
@@ -98,23 +98,23 @@ final class SlowPeerDetector {
         this.evaluatedNanos = nowNanos;
     }
 
-    /** A link heartbeat or probe got a response. */
+    /** Records the round-trip time of a link heartbeat or probe. */
     synchronized void roundTrip(Lane lane, long nanos) {
         lanes[lane.ordinal()].roundTrips.record(nanos);
     }
 
-    /** The oldest message in the lane's queue has waited for so long. */
+    /** Records the age of a lane's oldest queued message. */
     synchronized void waited(Lane lane, long nanos) {
         Measured measured = lanes[lane.ordinal()];
         measured.longestWait = Math.max(measured.longestWait, nanos);
     }
 
-    /** The lane has lost its stream. What was measured on it says nothing about the next one. */
+    /** Discards a lane's measurements, which do not apply to its next stream. */
     synchronized void detached(Lane lane) {
         lanes[lane.ordinal()] = new Measured(lane);
     }
 
-    /** A stream was lost, and nobody knows whether the peer has its last messages. */
+    /** Records a stream that was lost with messages in doubt. */
     synchronized void lost(long nowNanos) {
         if (lost == 0 || nowNanos - lostNanos[(lost - 1) % LOST] >= ONE_CAUSE_NANOS) {
             lostNanos[lost % LOST] = nowNanos;
@@ -122,7 +122,10 @@ final class SlowPeerDetector {
         }
     }
 
-    /** Evaluates anew, at most once per link heartbeat interval. Returns the result if the peer became slow or well by it. */
+    /**
+     * Reevaluates the peer, at most once per link heartbeat interval. Returns the status if it became slow or
+     * recovered.
+     */
     synchronized Optional<LinkStatus> evaluate(long nowNanos) {
         if (nowNanos - evaluatedNanos < intervalNanos) {
             return Optional.empty();
@@ -131,7 +134,7 @@ final class SlowPeerDetector {
         boolean isMeasured = measure(nowNanos);
         int recentlyLost = recentlyLost(nowNanos);
         if (!isMeasured && recentlyLost == 0) {
-            // There is no stream, or it is new. The last evaluation stands.
+            // No samples yet, because the stream is missing or new. Keep the last result.
             return Optional.empty();
         }
         double longer = (double) (delay - usual.nanos()) / limitNanos;
@@ -142,7 +145,7 @@ final class SlowPeerDetector {
         return isSlow == wasSlow ? Optional.empty() : Optional.of(status);
     }
 
-    /** Computes the delay. Returns false if there are too few round trips for it. */
+    /** Computes the delay. Returns false if there are too few round-trip samples. */
     private boolean measure(long nowNanos) {
         long roundTrip = -1;
         long wait = 0;
@@ -172,7 +175,7 @@ final class SlowPeerDetector {
         return recent;
     }
 
-    /** The last evaluation; empty before the first. */
+    /** Returns the last result, or empty before the first evaluation. */
     synchronized Optional<LinkStatus> status() {
         return Optional.ofNullable(status);
     }

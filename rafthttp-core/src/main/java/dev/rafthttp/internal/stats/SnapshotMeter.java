@@ -13,10 +13,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Measures one snapshot while it is sent or received, and tells listeners once per second. Any thread; guarded by its
- * own lock.
- */
+/** Measures the progress of one snapshot transfer, and notifies listeners at most once per second. Thread-safe. */
 public final class SnapshotMeter {
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -35,7 +32,7 @@ public final class SnapshotMeter {
     private @Nullable String lastError;
     private long reportedNanos;
 
-    /** The bytes that count for the rate: not those that were found when the transfer was resumed. */
+    /** Bytes that count toward the rate, excluding those already stored when the transfer resumed. */
     private long moved;
 
     private Sample older;
@@ -56,7 +53,7 @@ public final class SnapshotMeter {
         newer = older;
     }
 
-    /** Sets the size of the whole in bytes, or -1 if it is unknown. */
+    /** Sets the total size in bytes, or -1 if it is unknown. */
     public synchronized void setTotal(long total) {
         totalBytes = total;
     }
@@ -72,7 +69,7 @@ public final class SnapshotMeter {
         reportIfDue();
     }
 
-    /** The transfer goes on from an offset. */
+    /** Records that the transfer has resumed at an offset. */
     public void resumed(long offset) {
         synchronized (this) {
             bytes = offset;
@@ -80,7 +77,7 @@ public final class SnapshotMeter {
         enter(State.TRANSFERRING);
     }
 
-    /** More bytes have been transferred. */
+    /** Records transferred bytes. */
     public void add(long more) {
         synchronized (this) {
             bytes += more;
@@ -98,7 +95,7 @@ public final class SnapshotMeter {
         reportIfDue();
     }
 
-    /** Tells listeners, unless they were told within the last second. */
+    /** Notifies the listeners, unless they were notified within the last second. */
     public void reportIfDue() {
         synchronized (this) {
             long now = clock.nanoTime();

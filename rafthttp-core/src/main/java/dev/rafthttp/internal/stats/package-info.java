@@ -1,4 +1,4 @@
-/** Where the events of a peer are counted, logged, passed to listeners and reported to Raft. */
+/** Counts and logs peer events, and dispatches them to listeners and to Raft. */
 @NullMarked
 package dev.rafthttp.internal.stats;
 

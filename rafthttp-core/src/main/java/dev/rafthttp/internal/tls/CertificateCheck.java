@@ -3,9 +3,9 @@ package dev.rafthttp.internal.tls;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 
-/** Decides within a handshake whether a trusted certificate is that of the server that was dialled. Must not block. */
+/** Checks during the handshake that a trusted certificate identifies the dialed server. Must not block. */
 @FunctionalInterface
 public interface CertificateCheck {
-    /** Why it is not, in words; empty if it is. */
+    /** Returns the reason for rejecting the certificate, or empty to accept it. */
     Optional<String> refusal(X509Certificate certificate);
 }

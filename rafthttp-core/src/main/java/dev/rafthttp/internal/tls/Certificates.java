@@ -16,7 +16,7 @@ final class Certificates {
 
     private Certificates() {}
 
-    /** Why a certificate is not valid now, with its dates. */
+    /** Describes why a certificate is outside its validity period. */
     static String validity(X509Certificate certificate) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         Instant begin = certificate.getNotBefore().toInstant();
@@ -27,7 +27,7 @@ final class Certificates {
                 + ", and this machine's time is " + now;
     }
 
-    /** In the order of the file; 1 or more. */
+    /** Returns the certificates in file order; never empty. */
     static List<X509Certificate> read(PemFile file) throws InvalidPemException {
         List<X509Certificate> certificates = new ArrayList<>();
         for (PemFile.Block block : file.labelled(LABEL)) {

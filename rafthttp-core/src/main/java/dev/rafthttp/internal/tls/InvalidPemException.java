@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.tls;
 
-/** A file does not hold what it should. The message continues a sentence that begins with the file's name. */
+/** Thrown for invalid file content. The message is a predicate that follows the file name, such as "is encrypted". */
 final class InvalidPemException extends Exception {
     InvalidPemException(String problem) {
         super(problem);
@@ -10,7 +10,6 @@ final class InvalidPemException extends Exception {
         super(problem, cause);
     }
 
-    /** What is wrong. */
     String problem() {
         return String.valueOf(getMessage());
     }

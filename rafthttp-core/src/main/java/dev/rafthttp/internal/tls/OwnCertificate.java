@@ -10,8 +10,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows this member's certificate in every handshake. The JDK's key manager shows none to a server that does not trust its CA,
- * and that server could then only report a missing certificate. Immutable.
+ * A key manager that presents this member's certificate in every handshake. The JDK's key manager presents none if the
+ * server does not trust the issuer, so the server could only report a missing certificate. Immutable.
  */
 final class OwnCertificate extends X509ExtendedKeyManager {
     private static final String ALIAS = "member";

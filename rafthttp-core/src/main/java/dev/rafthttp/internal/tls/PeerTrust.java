@@ -24,9 +24,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * Decides within the handshake whether a peer is trusted: a trusted CA issued its certificate, nothing on the way to that CA is
- * revoked, the certificate is allowed, and it is that of the one who is expected. The JDK's trust manager validates the chain, and
- * the host if the peer is dialled. A refusal names its reason. Immutable.
+ * The trust manager for peers. Accepts a certificate if a trusted CA issued it, no certificate in its path is revoked,
+ * it is on the allowlist, and it has the expected identity. The JDK's trust manager validates the chain and, for
+ * outbound connections, the host name. Immutable.
  */
 final class PeerTrust extends X509ExtendedTrustManager {
     /** The JDK's own value for TLS 1.3, where the certificate does not depend on the key exchange. */
@@ -52,7 +52,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
         this.identity = identity;
     }
 
-    /** @param trusted the CAs; none for those that the JVM trusts by default */
+    /** @param trusted the trusted CAs; empty for the JVM's defaults */
     static PeerTrust of(List<X509Certificate> trusted, AllowedPeers allowed, RevokedCertificates revoked) {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -76,12 +76,12 @@ final class PeerTrust extends X509ExtendedTrustManager {
         return store;
     }
 
-    /** A copy that also checks whose certificate it is. */
+    /** Returns a copy that also checks the certificate's identity. */
     PeerTrust expecting(CertificateCheck check) {
         return new PeerTrust(validator, allowed, revoked, check);
     }
 
-    /** A new context, which resumes no session of another one. */
+    /** Returns a new context with an empty session cache. */
     SSLContext newContext(KeyManager... own) {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
@@ -92,7 +92,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /** Why the peer of a connection is refused now, in words; empty if it is not. */
+    /** Revalidates a certificate chain. Returns the reason for rejection, or empty if it is trusted. */
     Optional<String> refusal(X509Certificate[] chain, boolean isDialled, boolean mayHaveExpired) {
         try {
             try {
@@ -113,7 +113,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /** @param chain as the peer has shown it; its own certificate is the first */
+    /** @param chain the chain that the peer presented, leaf first */
     private void check(X509Certificate[] chain, Validation validation) throws CertificateException {
         try {
             validation.run();
@@ -127,7 +127,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
         for (X509Certificate each : revoked.isEmpty() ? List.<X509Certificate>of() : pathOf(chain)) {
             String revocation = revoked.refusal(each).orElse(null);
             if (revocation != null) {
-                // For this cause the JDK sends the alert certificate_revoked, if this member dials.
+                // On outbound connections, this cause makes the JDK send the certificate_revoked alert.
                 throw new CertificateException(
                         revocation, new CertPathValidatorException(revocation, null, null, -1, BasicReason.REVOKED));
             }
@@ -141,8 +141,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * The peer's certificate, and all CAs above it that are shown or trusted. A peer need not show trusted ones, and the JDK stops
-     * at the first. A peer may also show certificates that have nothing to do with its own.
+     * Returns the leaf certificate and all its presented or trusted ancestors. The presented chain is not enough: it
+     * may omit trusted CAs or contain unrelated certificates, and the JDK stops at the first trusted CA.
      */
     private List<X509Certificate> pathOf(X509Certificate[] chain) {
         List<X509Certificate> known = new ArrayList<>(List.of(chain));
@@ -170,7 +170,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
         }
     }
 
-    /** The JDK's messages name neither the certificate nor a date, and call most reasons "path building failed". */
+    /** Replaces the JDK's message, which names no certificate or date and is usually just "path building failed". */
     private CertificateException explained(X509Certificate[] chain, CertificateException failure) {
         String own = "the certificate of " + CertificateNames.describe(chain[0]);
         List<X509Certificate> trusted = List.of(getAcceptedIssuers());

@@ -5,13 +5,13 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** The blocks of a PEM file, RFC 7468; text between them is ignored, because openssl writes some. */
+/** The blocks of a PEM file (RFC 7468). Text between blocks, which OpenSSL writes, is ignored. */
 record PemFile(List<Block> blocks) {
     private static final String BEGIN = "-----BEGIN ";
     private static final String END = "-----END ";
     private static final String DASHES = "-----";
 
-    /** How OpenSSL's old formats mark an encrypted key, RFC 1421. */
+    /** Marks an encrypted key in OpenSSL's legacy formats (RFC 1421). */
     private static final String ENCRYPTED = "Proc-Type: 4,ENCRYPTED";
 
     /** @param text the lines between BEGIN and END */
@@ -44,8 +44,7 @@ record PemFile(List<Block> blocks) {
                 throw new InvalidPemException("is cut: its last block has no end");
             }
             String label = text.substring(begin + BEGIN.length(), labelEnd);
-            // The first END must be the block's own. If each block searched further, the time would grow with the
-            // square of the file's length.
+            // The next END must match this block. Searching further would take quadratic time.
             if (!text.startsWith(label + DASHES, end + END.length())) {
                 throw new InvalidPemException("is cut: a " + label + " has no end");
             }

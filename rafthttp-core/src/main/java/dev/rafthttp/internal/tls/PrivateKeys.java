@@ -11,11 +11,11 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
 
 /**
- * Reads the private key of a PEM file, for the public key that it belongs to.
+ * Reads the private key from a PEM file, and verifies that it matches a public key.
  *
- * <p>The JDK reads PKCS#8, which is {@code SEQUENCE { 0, algorithm, OCTET STRING }}. OpenSSL's RSA PRIVATE KEY (PKCS#1)
- * and EC PRIVATE KEY (SEC1) are only the content of that octet string. This class adds the rest, with the algorithm of
- * the public key.
+ * <p>The JDK reads only PKCS#8, which is {@code SEQUENCE { 0, algorithm, OCTET STRING }}. OpenSSL's RSA PRIVATE KEY
+ * (PKCS#1) and EC PRIVATE KEY (SEC1) contain only that octet string, so this class wraps them, using the public key's
+ * algorithm.
  */
 final class PrivateKeys {
     private static final String LABEL = "PRIVATE KEY";
@@ -24,7 +24,7 @@ final class PrivateKeys {
     private static final int OCTET_STRING = 0x04;
     private static final int SEQUENCE = 0x30;
 
-    /** In DER, a length above 127 begins with this value plus the number of bytes that hold the length. */
+    /** In DER, a length above 127 starts with this value plus the number of length bytes. */
     private static final int LONG_LENGTH = 0x80;
 
     private PrivateKeys() {}
@@ -79,7 +79,10 @@ final class PrivateKeys {
         return der(SEQUENCE, der(INTEGER, new byte[] {0}), algorithm(of.getEncoded()), der(OCTET_STRING, key));
     }
 
-    /** The first element of SubjectPublicKeyInfo, {@code SEQUENCE { SEQUENCE algorithm, BIT STRING }}, as the JDK wrote it. */
+    /**
+     * Extracts the algorithm from a JDK-encoded SubjectPublicKeyInfo, {@code SEQUENCE { SEQUENCE algorithm, BIT STRING
+     * }}.
+     */
     private static byte[] algorithm(byte[] publicKeyInfo) {
         int start = contentOffset(publicKeyInfo, 0);
         int length = contentOffset(publicKeyInfo, start) + Byte.toUnsignedInt(publicKeyInfo[start + 1]) - start;
@@ -88,7 +91,9 @@ final class PrivateKeys {
         return algorithm;
     }
 
-    /** An algorithm is always shorter than 128 bytes; the element around it may be longer. */
+    /**
+     * Skips a DER tag and length. An algorithm is always shorter than 128 bytes, but its enclosing element may not be.
+     */
     private static int contentOffset(byte[] der, int offset) {
         int length = Byte.toUnsignedInt(der[offset + 1]);
         return offset + 2 + (length < LONG_LENGTH ? 0 : length - LONG_LENGTH);

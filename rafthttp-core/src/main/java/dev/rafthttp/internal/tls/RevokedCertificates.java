@@ -15,11 +15,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The revocation lists of a CRL file, in PEM or DER. A certificate is revoked if a list of its issuer has its serial
- * number. A list also counts after its next update was due. Immutable.
+ * The revocation lists from a PEM or DER file. A certificate is revoked if a CRL of its issuer lists its serial number.
+ * CRLs still apply after their nextUpdate time. Immutable.
  */
 final class RevokedCertificates {
-    /** No list. */
     static final RevokedCertificates NONE = new RevokedCertificates(List.of());
 
     private static final String PEM = "-----BEGIN ";
@@ -31,7 +30,7 @@ final class RevokedCertificates {
         this.lists = lists;
     }
 
-    /** @param trusted the trusted CAs. A list that names one of them as its issuer must have that CA's signature */
+    /** @param trusted the trusted CAs. A CRL that names one of them as its issuer must be signed by it */
     static RevokedCertificates read(byte[] content, List<X509Certificate> trusted) throws InvalidPemException {
         List<X509CRL> lists = new ArrayList<>();
         if (new String(content, StandardCharsets.ISO_8859_1).contains(PEM)) {
@@ -60,7 +59,7 @@ final class RevokedCertificates {
         }
     }
 
-    /** Lists of intermediate CAs cannot be checked, because their certificates come only with those of members. */
+    /** CRLs of intermediate CAs cannot be verified here, because their certificates arrive only in handshakes. */
     private static void checkSignature(X509CRL list, List<X509Certificate> trusted) throws InvalidPemException {
         List<X509Certificate> issuers = trusted.stream()
                 .filter(ca -> ca.getSubjectX500Principal().equals(list.getIssuerX500Principal()))
@@ -85,7 +84,7 @@ final class RevokedCertificates {
         return lists.isEmpty();
     }
 
-    /** Why a certificate is refused, in words; empty if no list has it. */
+    /** Describes the certificate's revocation, or returns empty if it is not revoked. */
     Optional<String> refusal(X509Certificate certificate) {
         for (X509CRL list : lists) {
             X509CRLEntry entry = list.getRevokedCertificate(certificate);

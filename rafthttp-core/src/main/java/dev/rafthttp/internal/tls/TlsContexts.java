@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 
 /**
- * Turns PEM files into {@link SSLContext}s, for a server or client of your own, such as one that hosts the transport's
- * servlets. A context has the certificate, the trusted CAs, the revocation lists and the allowed names. Protocol
- * versions and client authentication are settings of your server or client.
+ * Creates {@link SSLContext}s from PEM files, for a custom server or client. A context contains the certificate, the
+ * trusted CAs, the revocation lists and the allowed names. Protocol versions and client authentication must be
+ * configured on the server or client.
  */
 public final class TlsContexts {
     private TlsContexts() {}
@@ -18,19 +18,19 @@ public final class TlsContexts {
     /**
      * Reads the files once. Blocks.
      *
-     * @throws IOException naming each file that cannot be used, and why
+     * @throws IOException if any file is invalid. The message lists each file and its problem
      */
     public static SSLContext load(PeerTls files) throws IOException {
         return TlsMaterial.load(files).newContext();
     }
 
     /**
-     * Reads the files now, and checks them for changes at least every 2 s on a daemon thread. Changed files that cannot
-     * be used are logged, and produce no context.
+     * Reads the files now, and checks them for changes at least every 2 s on a daemon thread. Invalid changes are
+     * logged and ignored.
      *
-     * @param listener receives the first context before this method returns, and each later one on that thread
-     * @return stops the thread
-     * @throws IOException naming each file that cannot be used now, and why
+     * @param listener receives the first context before this method returns, and later ones on the daemon thread
+     * @return a handle that stops the thread
+     * @throws IOException if any file is invalid. The message lists each file and its problem
      */
     public static Closeable watch(PeerTls files, Consumer<SSLContext> listener) throws IOException {
         SystemScheduler thread = new SystemScheduler("tls-reload");

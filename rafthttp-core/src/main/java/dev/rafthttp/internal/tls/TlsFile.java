@@ -1,6 +1,6 @@
 package dev.rafthttp.internal.tls;
 
-/** What a file is for. */
+/** The role of a TLS file. */
 public enum TlsFile {
     /** This member's certificate, followed by those of intermediate CAs. */
     CERTIFICATE(
@@ -9,7 +9,7 @@ public enum TlsFile {
     KEY("key file", "a PEM file with the certificate's private key, not encrypted"),
     /** The certificates of the CAs that may issue the peers' certificates. */
     TRUSTED_CA("trusted CA file", "a PEM file with the certificates of the CAs that issue the peers' certificates"),
-    /** The lists of certificates that these CAs have revoked. */
+    /** The revocation lists of those CAs. */
     CRL(
             "CRL file",
             "a PEM or DER file with certificate revocation lists of the CAs that issue the peers' certificates");
@@ -22,12 +22,12 @@ public enum TlsFile {
         this.expected = expected;
     }
 
-    /** The name of the file in messages. */
+    /** Returns the file's name for error messages. */
     public String label() {
         return label;
     }
 
-    /** What the file must hold, for messages. */
+    /** Returns a description of the required content for error messages. */
     public String expected() {
         return expected;
     }

@@ -4,23 +4,19 @@ import dev.rafthttp.tls.PeerTls;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Files of a {@link PeerTls} cannot be used. The message names each of them, and the reason. */
+/** Thrown when {@link PeerTls} refers to invalid files. The message lists each file and its problem. */
 public final class TlsFileException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
     private final transient Path file;
 
-    /**
-     * Creates the exception.
-     *
-     * @param file the first file that the cause's message names
-     */
+    /** @param file the first invalid file */
     public TlsFileException(Path file, IOException cause) {
         super(cause.getMessage(), cause);
         this.file = file;
     }
 
-    /** The first file that cannot be used. */
+    /** Returns the first invalid file. */
     public Path file() {
         return file;
     }

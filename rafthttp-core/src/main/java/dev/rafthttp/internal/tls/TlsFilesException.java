@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Some files of peer TLS cannot be used. The message names each of them, and says why. */
+/** Thrown when TLS files cannot be loaded. The message lists each file and its problem. */
 public final class TlsFilesException extends IOException {
     private final transient List<TlsValidationError> errors;
 
@@ -13,7 +13,7 @@ public final class TlsFilesException extends IOException {
         this.errors = List.copyOf(errors);
     }
 
-    /** One for each file that cannot be used; 1 or more. */
+    /** Returns one error per invalid file; never empty. */
     public List<TlsValidationError> errors() {
         return errors;
     }

@@ -17,9 +17,9 @@ import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the files of peer TLS once, and collects what is wrong with each. Used by one thread. */
+/** Loads the TLS files once, collecting the errors for all of them. Not thread-safe. */
 final class TlsLoader {
-    /** A CA bundle of a whole operating system is a quarter of this. */
+    /** About four times the size of an operating system's CA bundle. */
     static final int MAX_FILE_BYTES = 1 << 20;
 
     private final PeerTls tls;
@@ -63,7 +63,7 @@ final class TlsLoader {
     private <T> Optional<T> read(TlsFile file, Path path, Format<T> format) {
         try {
             byte[] content = content(path);
-            // The first of two readings, so that a file that changes between them is loaded again.
+            // If a file is read twice, keep the first version, so that a change in between triggers a reload.
             contents.putIfAbsent(path, ByteString.copyFrom(content));
             return Optional.ofNullable(format.parse(content));
         } catch (NoSuchFileException e) {
@@ -81,7 +81,7 @@ final class TlsLoader {
                 .orElse(List.of());
     }
 
-    /** Null without a certificate, because then only the form of the key file can be checked. */
+    /** Returns null if there is no certificate, in which case only the key file's syntax is checked. */
     private static @Nullable KeyManager own(List<X509Certificate> chain, byte[] keyFile) throws InvalidPemException {
         PemFile pem = PemFile.parse(keyFile);
         return chain.isEmpty()

@@ -12,7 +12,7 @@ import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
-/** What the files of peer TLS held at one moment. Immutable. */
+/** An immutable snapshot of the TLS files. */
 public final class TlsMaterial {
     private final Map<Path, ByteString> contents;
     private final Optional<X509Certificate> certificate;
@@ -31,52 +31,51 @@ public final class TlsMaterial {
     }
 
     /**
-     * Reads the files and checks that they can be used together. Takes milliseconds, and blocks for that.
+     * Reads the files and checks that they are consistent. Blocks for a few milliseconds.
      *
-     * @throws TlsFilesException naming every file that cannot be used, and why
+     * @throws TlsFilesException if any file is invalid
      */
     public static TlsMaterial load(PeerTls tls) throws TlsFilesException {
         return new TlsLoader(tls).load();
     }
 
-    /** A new context. It does not resume sessions of older contexts, so it does not trust a peer only because an older one did. */
+    /** Returns a new context. It cannot resume sessions of older contexts, so every peer is validated again. */
     public SSLContext newContext() {
         return trust.newContext(own);
     }
 
-    /** A new context whose handshakes also fail if a check refuses the peer's certificate. */
+    /** Returns a new context that also applies {@code check} to the peer's certificate. */
     public SSLContext newContext(CertificateCheck check) {
         return trust.expecting(check).newContext(own);
     }
 
     /**
-     * Why the peer of an open connection would be refused now, in words; empty if it would not. A certificate that has
-     * expired meanwhile is not refused. Otherwise a cluster that forgot to renew its certificates would lose all its
-     * connections.
+     * Revalidates the peer of an open connection. Returns the reason for rejection, or empty if it is still trusted.
+     * Expiry is ignored, because a cluster that missed a renewal would otherwise lose all its connections.
      *
-     * @param chain the certificates that the peer has shown
-     * @param isDialled whether this member dialled
+     * @param chain the chain that the peer presented
+     * @param isDialled whether this member dialed the connection
      */
     public Optional<String> refusal(X509Certificate[] chain, boolean isDialled) {
         return trust.refusal(chain, isDialled, true);
     }
 
-    /** Why a client with these certificates would fail a full handshake now, in words; empty if it would not. */
+    /** Returns why a client with this chain would fail a full handshake now, or empty if it would succeed. */
     public Optional<String> refusalOfNewClient(X509Certificate[] chain) {
         return trust.refusal(chain, false, false);
     }
 
-    /** This member's certificate, which it {@linkplain #hasCertificate must have}. */
+    /** Returns this member's certificate, which {@linkplain #hasCertificate must exist}. */
     public X509Certificate certificate() {
         return certificate.orElseThrow();
     }
 
-    /** False if TLS is used only to verify the peers that are dialled. */
+    /** Returns false if TLS is used only to verify dialed peers. */
     public boolean hasCertificate() {
         return certificate.isPresent();
     }
 
-    /** Why peers refuse this member's certificate at this time, with its dates; empty if it is valid. */
+    /** Returns why this member's certificate is outside its validity period, or empty if it is valid. */
     public Optional<String> invalidity() {
         try {
             if (hasCertificate()) {
@@ -88,7 +87,7 @@ public final class TlsMaterial {
         }
     }
 
-    /** Whether the files still hold the same bytes. Blocks while it reads them. */
+    /** Returns whether the files are unchanged. Blocks while reading them. */
     public boolean isCurrent() {
         try {
             for (Map.Entry<Path, ByteString> file : contents.entrySet()) {

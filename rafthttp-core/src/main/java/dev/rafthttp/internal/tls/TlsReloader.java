@@ -16,22 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the files of peer TLS again and again, and gives those who make connections a new context when they have
- * changed.
+ * Polls the TLS files, and publishes new contexts when they change.
  *
- * <p>By content, not by events of the file system: what orchestrators mount is replaced by way of symbolic links, and a
- * network file system tells nothing. Files that cannot be used leave the last ones in use, and are told of once.
+ * <p>It compares file contents, because file system events are unreliable: orchestrators swap mounts through symbolic
+ * links, and network file systems send no events. Invalid files are logged once, and the previous ones remain in use.
  *
- * <p>One check follows the other, each on a thread of the executor, since reading blocks; so its own state needs no
- * lock.
+ * <p>Checks block, so they run on the executor. They never overlap, so their state needs no lock.
  */
 public final class TlsReloader {
     private static final Logger LOG = LoggerFactory.getLogger(TlsReloader.class);
 
-    /**
-     * The longest pause between two looks. A certificate is renewed days before it ends; and a few small files that the
-     * page cache has cost nothing.
-     */
+    /** Maximum polling interval. Certificates are renewed days ahead, and reading a few cached files is cheap. */
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long SHORTEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -49,11 +44,11 @@ public final class TlsReloader {
     private boolean wasInvalid;
 
     /**
-     * Reads the files a first time.
+     * Loads the files.
      *
-     * @param scheduler says when to look; its thread does not read
-     * @param executor reads; as in the peers' environment
-     * @throws TlsFilesException naming every file that cannot be used, and why
+     * @param scheduler triggers the checks
+     * @param executor reads the files; must not reject tasks
+     * @throws TlsFilesException if any file is invalid
      */
     public TlsReloader(PeerTls tls, Scheduler scheduler, Executor executor) throws TlsFilesException {
         this.tls = tls;
@@ -62,39 +57,36 @@ public final class TlsReloader {
         this.material = TlsMaterial.load(tls);
     }
 
-    /** The files, and what is asked of peers. */
+    /** Returns the TLS settings. */
     public PeerTls files() {
         return tls;
     }
 
     /**
-     * Gives a context now, and a new one whenever the files have changed, on a thread of the executor.
+     * Provides a context now, and a new one on the executor whenever the files change.
      *
-     * @param user gets contexts that nobody else has
+     * @param user receives its own, unshared contexts
      */
     public void follow(Consumer<SSLContext> user) {
         users.add(user);
         user.accept(material.newContext());
     }
 
-    /**
-     * Tells a watcher after every look what new connections use now, on a thread of the executor, one call at a time.
-     */
+    /** Passes the current material to a watcher after every check. Calls run on the executor, one at a time. */
     public void watch(Consumer<TlsMaterial> watcher) {
         watchers.add(watcher);
     }
 
-    /** The time by which the files are read again. */
     public Clock clock() {
         return scheduler;
     }
 
-    /** What new connections use now. */
+    /** Returns the material for new connections. */
     public TlsMaterial material() {
         return material;
     }
 
-    /** Begins to look. To be called once, after every {@link #follow}. */
+    /** Starts polling. Call once, after all calls to {@link #follow}. */
     public void start() {
         long pause = Math.max(
                 SHORTEST_INTERVAL_NANOS,
@@ -105,14 +97,14 @@ public final class TlsReloader {
         }
     }
 
-    /** Stops looking. */
+    /** Stops polling. */
     public void close() {
         closed = true;
         checks.cancel();
     }
 
     private void check() {
-        // A file system that hangs holds one thread, and not one more after each pause.
+        // Skip overlapping checks, so that a hung file system blocks only one thread.
         if (closed || !checking.compareAndSet(false, true)) {
             return;
         }
@@ -155,7 +147,7 @@ public final class TlsReloader {
 
     private void replace(TlsMaterial found) {
         users.forEach(user -> user.accept(found.newContext()));
-        // Last, so that no connection is taken for a new one that began with the earlier files.
+        // Set last, so that a connection that uses the old files is never mistaken for an up-to-date one.
         material = found;
         if (!found.hasCertificate()) {
             LOG.info("new connections use the changed CAs or CRLs");

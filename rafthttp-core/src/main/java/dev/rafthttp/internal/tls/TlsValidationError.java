@@ -3,14 +3,13 @@ package dev.rafthttp.internal.tls;
 import java.nio.file.Path;
 
 /**
- * Why a file cannot be used.
+ * Describes an invalid TLS file.
  *
- * @param file what it is for
- * @param path where it is
- * @param problem what is wrong with it, as in "holds no certificate"
+ * @param file the file's role
+ * @param path the file's location
+ * @param problem a predicate such as "contains no certificate"
  */
 public record TlsValidationError(TlsFile file, Path path, String problem) {
-    /** The whole as a sentence: which file, what is wrong, what is expected. */
     @Override
     public String toString() {
         return file.label() + " " + path + " " + problem + "; expected " + file.expected();

@@ -1,4 +1,4 @@
-/** Reads, checks and reloads the files of peer TLS. */
+/** Loads, validates and reloads the peer TLS files. */
 @NullMarked
 package dev.rafthttp.internal.tls;
 

@@ -3,9 +3,8 @@ package dev.rafthttp.internal.util;
 import java.util.random.RandomGenerator;
 
 /**
- * The pause before the next attempt. Its ceiling doubles from a minimum to a maximum. Each pause is random, between
- * half of the ceiling and the whole, so that members which lost each other at the same time do not all dial at the same
- * time. Used by one thread at a time.
+ * Exponential backoff with jitter. The ceiling doubles from a minimum to a maximum, and each delay is between half the
+ * ceiling and the ceiling, so that members do not redial in lockstep. Not thread-safe.
  */
 public final class Backoff {
     private final long minNanos;
@@ -14,8 +13,8 @@ public final class Backoff {
     private long ceilingNanos;
 
     /**
-     * @param minNanos the ceiling of the first pause, in nanoseconds
-     * @param maxNanos the largest ceiling, in nanoseconds
+     * @param minNanos the initial ceiling
+     * @param maxNanos the maximum ceiling
      */
     public Backoff(long minNanos, long maxNanos, RandomGenerator random) {
         this.minNanos = minNanos;
@@ -24,19 +23,18 @@ public final class Backoff {
         this.ceilingNanos = minNanos;
     }
 
-    /** The next pause, in nanoseconds. */
+    /** Returns the next delay. */
     public long nextNanos() {
         long ceiling = ceilingNanos;
         ceilingNanos = ceiling < maxNanos / 2 ? ceiling * 2 : maxNanos;
         return jitter(ceiling, random);
     }
 
-    /** Starts from the minimum again. */
     public void reset() {
         ceilingNanos = minNanos;
     }
 
-    /** A random time between half of {@code nanos} and the whole. */
+    /** Returns a random duration between {@code nanos / 2} and {@code nanos}. */
     public static long jitter(long nanos, RandomGenerator random) {
         return nanos / 2 + random.nextLong(nanos / 2 + 1);
     }

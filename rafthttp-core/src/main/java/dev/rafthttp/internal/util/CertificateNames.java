@@ -19,27 +19,22 @@ import javax.naming.ldap.Rdn;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the names in a certificate, by the rules of Go's {@code crypto/x509}, which etcd follows. */
+/** Reads and matches certificate names like Go's {@code crypto/x509}, which etcd uses. */
 public final class CertificateNames {
-    /** RFC 5280's GeneralName of a DNS name. */
+    /** GeneralName tags from RFC 5280. */
     private static final Integer DNS = 2;
 
-    /** RFC 5280's GeneralName of a URI. */
     private static final Integer URI = 6;
 
-    /** RFC 5280's GeneralName of an IP address. */
     private static final Integer IP = 7;
 
-    /** RFC 5280's GeneralNames that the JDK gives as text. */
+    /** Labels for the GeneralName types that the JDK returns as strings. */
     private static final Map<Integer, String> TEXTS = Map.of(1, "email", DNS, "DNS", URI, "URI", IP, "IP");
 
-    /**
-     * Messages show this many characters of each part of a certificate. The certificate's owner may have chosen longer
-     * names.
-     */
+    /** Maximum length of each certificate field in messages, because the fields are untrusted. */
     private static final int SHOWN_CHARACTERS = 80;
 
-    /** Without leading zeros, because some programs read such a number as octal. */
+    /** Rejects leading zeros, which some programs parse as octal. */
     private static final Pattern IPV4 =
             Pattern.compile("((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])(\\.(?!$)|$)){4}");
 
@@ -51,14 +46,11 @@ public final class CertificateNames {
 
     private CertificateNames() {}
 
-    /**
-     * The last CN of the subject. Empty if there is none, if it is not text, or if one part of the subject holds two.
-     */
+    /** Returns the subject's last CN, or empty if it is missing, is not a string, or shares its RDN with another CN. */
     public static Optional<String> commonName(X509Certificate certificate) {
         try {
             String subject = certificate.getSubjectX500Principal().getName(X500Principal.RFC2253);
-            // RFC 2253 writes the last part first, and LdapName counts from the right: the last part has the highest
-            // index.
+            // RFC 2253 reverses the RDNs and LdapName indexes from the right, so the last RDN has the highest index.
             List<Rdn> parts = new LdapName(subject).getRdns();
             for (int i = parts.size() - 1; i >= 0; i--) {
                 Attribute name = parts.get(i).toAttributes().get("CN");
@@ -73,10 +65,10 @@ public final class CertificateNames {
     }
 
     /**
-     * Whether a certificate is valid for a host. Only its subject alternative names count. The first label of such a name may be
-     * {@code *}, for any one label.
+     * Returns whether a subject alternative name matches a host. A leading {@code *} label matches any single label.
      *
-     * @param host a name, which may contain {@code _}, or an IP address. An IPv6 address may stand in brackets
+     * @param host a host name, which may contain {@code _}, or an IP address. Brackets around IPv6 addresses are
+     *     optional
      */
     public static boolean cover(X509Certificate certificate, String host) {
         InetAddress address = address(host);
@@ -87,8 +79,8 @@ public final class CertificateNames {
     }
 
     /**
-     * Whether the JDK accepts a certificate for a host. It does if {@link #cover} says so, or if the certificate has no
-     * DNS names and the host is its common name.
+     * Returns whether the JDK accepts a certificate for a host: either {@link #cover} is true, or the certificate has
+     * no DNS names and its common name matches.
      */
     public static boolean isForHost(X509Certificate certificate, String host) {
         return cover(certificate, host)
@@ -100,12 +92,12 @@ public final class CertificateNames {
                                 .isPresent();
     }
 
-    /** Whether a URI is among the subject alternative names, character by character. */
+    /** Returns whether a subject alternative name equals the URI exactly. */
     public static boolean hasUri(X509Certificate certificate, String uri) {
         return alternatives(certificate).stream().anyMatch(each -> each.get(0).equals(URI) && uri.equals(each.get(1)));
     }
 
-    /** The first label of a certificate's name may be {@code *}, for any one label. */
+    /** A leading {@code *} label in the certificate's name matches any single label. */
     private static boolean matches(String certified, String host) {
         String pattern = certified.toLowerCase(Locale.ROOT);
         String name = host.toLowerCase(Locale.ROOT);
@@ -119,7 +111,7 @@ public final class CertificateNames {
         return pattern.equals(name) || dot > 0 && pattern.equals("*" + name.substring(dot));
     }
 
-    /** Parses an IP address, without asking a name service. Null if the text is something else. */
+    /** Parses an IP literal without a DNS lookup. Returns null for any other text. */
     private static @Nullable InetAddress address(String text) {
         String bare = text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
         if (!IPV4.matcher(bare).matches() && !IPV6.matcher(bare).matches()) {
@@ -132,7 +124,7 @@ public final class CertificateNames {
         }
     }
 
-    /** Subject, serial number and subject alternative names, for messages. Long parts are cut. */
+    /** Formats the subject, serial number and subject alternative names for messages, truncating long fields. */
     public static String describe(X509Certificate certificate) {
         String alternatives = alternatives(certificate).stream()
                 .filter(each -> TEXTS.containsKey((Integer) each.get(0)))
@@ -143,7 +135,7 @@ public final class CertificateNames {
                 + (alternatives.isEmpty() ? "no SANs" : "SANs " + shortened(alternatives)) + ")";
     }
 
-    /** The text on one line, cut if it is long, without characters that control a terminal. */
+    /** Replaces unprintable characters with spaces, and truncates long text. */
     public static String shortened(String text) {
         String line = UNPRINTABLE.matcher(text).replaceAll(" ");
         return line.length() <= SHOWN_CHARACTERS ? line : line.substring(0, SHOWN_CHARACTERS) + "…";

@@ -2,12 +2,12 @@ package dev.rafthttp.internal.util;
 
 import java.time.Instant;
 
-/** The time. All code that depends on the time asks this interface, so that tests can control it. Any thread. */
+/** The source of time, abstracted so that tests can control it. Thread-safe. */
 public interface Clock {
 
-    /** A monotonic clock, in nanoseconds. Only differences between two values have a meaning. */
+    /** Returns monotonic time in nanoseconds. Only differences are meaningful. */
     long nanoTime();
 
-    /** The wall clock, for times that people read. */
+    /** Returns the wall-clock time, for display. */
     Instant now();
 }

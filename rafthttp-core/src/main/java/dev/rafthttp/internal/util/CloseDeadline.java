@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The time in which all parts of a transport must close. Each part gets half of the time that is left, so that a part
- * that hangs leaves time for the others.
+ * A shared deadline for closing the components of a transport. Each component may use half of the remaining time, so
+ * that one that hangs leaves time for the others.
  */
 public final class CloseDeadline {
     private static final Logger LOG = LoggerFactory.getLogger(CloseDeadline.class);
@@ -15,39 +15,35 @@ public final class CloseDeadline {
     private final LongSupplier nanoClock;
     private final long endNanos;
 
-    /** Something to stop, which may take too long or throw. */
+    /** A component whose shutdown may hang or throw. */
     public interface Part {
         void stop() throws Exception;
     }
 
     /**
-     * A deadline that begins now.
-     *
-     * @param millis from now until the deadline
-     * @param nanoClock as {@link System#nanoTime}
+     * @param millis the time from now until the deadline
+     * @param nanoClock a clock such as {@link System#nanoTime}
      */
     public CloseDeadline(long millis, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.endNanos = nanoClock.getAsLong() + TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
-    /**
-     * The milliseconds that are left, but at least 1, because 0 means "no limit" to Jetty and to {@link Thread#join}.
-     */
+    /** Returns the remaining time, but at least 1, because Jetty and {@link Thread#join} treat 0 as no timeout. */
     public long leftMillis() {
         return Math.max(1, TimeUnit.NANOSECONDS.toMillis(endNanos - nanoClock.getAsLong()));
     }
 
-    /** The milliseconds that the next part may take. */
+    /** Returns the timeout for the next component. */
     long partMillis() {
         return Math.max(1, leftMillis() / 2);
     }
 
     /**
-     * Stops a part on a thread of its own, and waits for it. The thread is needed because Jetty waits without a limit
-     * for its pool's threads, and Raft may hold all of them.
+     * Stops a component on a dedicated thread, and waits for it with a timeout. Jetty waits indefinitely for its pool
+     * threads, which Raft may be blocking.
      *
-     * @param what the part's name, for the log
+     * @param what the component's name, for logging
      */
     public void stop(String threadName, String what, Part part) {
         Thread stopper = new Thread(() -> run(what, part), threadName);

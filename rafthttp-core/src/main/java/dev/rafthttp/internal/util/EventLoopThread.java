@@ -3,8 +3,8 @@ package dev.rafthttp.internal.util;
 import java.util.concurrent.Executor;
 
 /**
- * Lets code that runs on a selector's thread postpone its writes until all ready connections have been read. Whatever
- * those reads bring then shares one write per destination, and no other thread has to wake up for it.
+ * Lets code on a selector thread defer its writes until all ready connections have been read. The resulting messages
+ * share one write per destination, and no other thread has to wake up.
  */
 public final class EventLoopThread {
     private static final ThreadLocal<Executor> AFTER_READS = new ThreadLocal<>();
@@ -12,25 +12,25 @@ public final class EventLoopThread {
     private EventLoopThread() {}
 
     /**
-     * Marks the current thread as a selector's.
+     * Marks the current thread as a selector thread.
      *
-     * @param afterReads runs tasks on this thread, before it waits again
+     * @param afterReads runs tasks on this thread before its next select
      */
     public static void enter(Executor afterReads) {
         AFTER_READS.set(afterReads);
     }
 
-    /** Removes the mark from the current thread. */
+    /** Unmarks the current thread. */
     public static void exit() {
         AFTER_READS.remove();
     }
 
-    /** Whether the current thread is a selector's. */
+    /** Returns whether the current thread is a selector thread. */
     public static boolean isCurrent() {
         return AFTER_READS.get() != null;
     }
 
-    /** Runs a task on the current thread, which must be a selector's, after its reads. */
+    /** Runs a task on the current thread after its reads. Must be called on a selector thread. */
     public static void defer(Runnable task) {
         Executor afterReads = AFTER_READS.get();
         if (afterReads == null) {

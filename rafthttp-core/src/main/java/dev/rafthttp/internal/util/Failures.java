@@ -14,9 +14,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the cause of a failure, and describes it in a few words. */
+/** Unwraps exceptions and formats them for logs and error messages. */
 public final class Failures {
-    /** Some of Jetty's messages are a dump of its objects, such as {@code HttpConnectionOverHTTP@5d2a1f3::…}. */
+    /** Matches Jetty messages that are object dumps, such as {@code HttpConnectionOverHTTP@5d2a1f3::…}. */
     private static final Pattern OBJECT_DUMP = Pattern.compile("\\w@\\p{XDigit}{4,8}(?![\\w.-])");
 
     /** The first number in Jetty's "Idle timeout expired: 4001/4000 ms". */
@@ -24,14 +24,14 @@ public final class Failures {
 
     private Failures() {}
 
-    /** The cause of a stage's failure, without the exceptions that stages and futures wrap around it. */
+    /** Unwraps {@link CompletionException} and {@link ExecutionException}. */
     public static Throwable cause(Throwable failure) {
         Throwable cause = failure.getCause();
         boolean isWrapped = failure instanceof CompletionException || failure instanceof ExecutionException;
         return isWrapped && cause != null ? cause(cause) : failure;
     }
 
-    /** Describes a failure on one line, in words that stay the same when it recurs, and never by its class alone. */
+    /** Describes a failure on one line. The text is stable across recurrences, and is never just a class name. */
     public static String brief(@Nullable Throwable failure) {
         if (failure == null) {
             return "it ended";
@@ -61,7 +61,7 @@ public final class Failures {
         return "unexpected " + failure.getClass().getSimpleName() + (stack.length == 0 ? "" : " at " + stack[0]);
     }
 
-    /** The message of the most common ones is only the path. */
+    /** Supplies a reason for exceptions whose message is only a path. */
     private static String reason(FileSystemException failure) {
         if (failure instanceof NoSuchFileException) {
             return "no such file or directory";

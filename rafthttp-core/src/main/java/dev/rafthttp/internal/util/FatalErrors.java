@@ -1,21 +1,18 @@
 package dev.rafthttp.internal.util;
 
 /**
- * Reports a {@link VirtualMachineError} after which the state of Raft or of a queue is unknown. The transport does not try
- * to recover from one: the application's uncaught exception handler decides, and the executables exit.
+ * Reports {@link VirtualMachineError}s, which leave Raft or a queue in an unknown state. Recovery is left to the
+ * application's uncaught exception handler; the bundled executables exit.
  */
 public final class FatalErrors {
     private FatalErrors() {}
 
-    /** Whether a failure is such an error. Any other, such as an assertion or a stack overflow, is a bug of one call. */
+    /** Returns whether a failure is fatal. Other errors, such as a stack overflow, affect only one call. */
     public static boolean isFatal(Throwable failure) {
         return failure instanceof VirtualMachineError && !(failure instanceof StackOverflowError);
     }
 
-    /**
-     * Gives the uncaught exception handler what Raft or a queue threw, if it is an error of the JVM. The owner of the
-     * thread, which is mostly Jetty, would only log the error and continue.
-     */
+    /** Passes a fatal error to the uncaught exception handler. The thread's owner, usually Jetty, would only log it. */
     public static void report(Throwable failure) {
         if (isFatal(failure)) {
             Thread thread = Thread.currentThread();

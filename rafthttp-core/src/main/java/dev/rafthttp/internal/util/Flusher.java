@@ -3,23 +3,24 @@ package dev.rafthttp.internal.util;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Runs a step in a {@link Mailbox} whenever there may be work for it, however many threads say so. Its role is that of Jetty's
- * {@code IteratingCallback}.
+ * Runs a step in a {@link Mailbox} whenever work may be available, coalescing signals from any number of threads.
+ * Comparable to Jetty's {@code IteratingCallback}.
  *
- * <p>No signal is lost. A thread first publishes its work, with a full fence, and then reads the state. The owner first sets the
- * state to {@code RUNNING}, and then looks for work. So either the step sees the work, or the thread sees {@code RUNNING} or
- * {@code IDLE} and causes another step.
+ * <p>No signal is lost. A producer publishes its work with a full fence, and then reads the state. The owner sets the
+ * state to {@code RUNNING}, and then checks for work. So either the step sees the work, or the producer sees {@code
+ * RUNNING} or {@code IDLE} and triggers another step.
  */
 public final class Flusher {
 
-    /** The work. Runs in the mailbox. */
+    /** A unit of work that runs in the mailbox. */
     @FunctionalInterface
     public interface Step {
 
         /**
-         * Does what can be done now.
+         * Performs all work that is currently possible.
          *
-         * @return true if it waits for something, such as the end of a write. It then runs again only at {@link #resume}
+         * @return true to wait for an asynchronous event, such as a write completion. The step then runs again only
+         *     after {@link #resume}
          */
         boolean run();
     }
@@ -27,7 +28,7 @@ public final class Flusher {
     private enum State {
         IDLE,
         RUNNING,
-        /** The step will run again, so a signal has nothing to do. */
+        /** The step will run again, so signals are redundant. */
         DUE
     }
 
@@ -36,7 +37,7 @@ public final class Flusher {
     private final Runnable event = this::runStep;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
 
-    /** Belongs to the owner. */
+    /** Owned by the mailbox. */
     private boolean waiting;
 
     public Flusher(Mailbox mailbox, Step step) {
@@ -44,14 +45,14 @@ public final class Flusher {
         this.step = step;
     }
 
-    /** There may be work. The step runs on this thread if the mailbox is idle. Any thread. */
+    /** Signals that work may be available. Runs the step on this thread if the mailbox is idle. Thread-safe. */
     public void signal() {
         if (becomesDue()) {
             mailbox.execute(event);
         }
     }
 
-    /** As {@link #signal}, but the step does not run on this thread. */
+    /** Like {@link #signal}, but never runs the step on this thread. */
     public void signalLater() {
         if (becomesDue()) {
             mailbox.executeLater(event);
@@ -62,12 +63,12 @@ public final class Flusher {
         return state.get() != State.DUE && state.getAndSet(State.DUE) == State.IDLE;
     }
 
-    /** Whether a signal would post an event now. Any thread. */
+    /** Returns whether a signal would post an event now. Thread-safe. */
     public boolean isIdle() {
         return state.get() == State.IDLE;
     }
 
-    /** Ends the step's wait, if it waits, and lets it run again. Called in the mailbox. */
+    /** Runs the step again, ending its wait if there is one. Called in the mailbox. */
     public void resume() {
         if (waiting) {
             runStep();

@@ -10,7 +10,7 @@ import org.slf4j.event.Level;
 import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 
-/** Allows a few log lines per interval, and tells the next line how many were suppressed. Any thread. */
+/** Limits the log lines per interval, and counts the suppressed ones. Thread-safe. */
 public final class LogLimiter {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -20,18 +20,14 @@ public final class LogLimiter {
     private final AtomicLong nextNanos;
     private final AtomicLong suppressed = new AtomicLong();
 
-    /**
-     * One line per interval.
-     *
-     * @param nanoClock as {@link System#nanoTime}
-     */
+    /** Creates a limiter that allows one line per interval. */
     public LogLimiter(LongSupplier nanoClock) {
         this(nanoClock, 1);
     }
 
     /**
-     * @param nanoClock as {@link System#nanoTime}
-     * @param lines per interval, 1 or more
+     * @param nanoClock a clock such as {@link System#nanoTime}
+     * @param lines the maximum lines per interval, at least 1
      */
     public LogLimiter(LongSupplier nanoClock, int lines) {
         this.nanoClock = nanoClock;
@@ -39,16 +35,16 @@ public final class LogLimiter {
         this.nextNanos = new AtomicLong(nanoClock.getAsLong());
     }
 
-    /** Logs a warning, as {@link #log} does. */
+    /** Calls {@link #log} at WARN level. */
     public boolean warn(Logger logger, String format, @Nullable Object... arguments) {
         return log(logger, Level.WARN, format, arguments);
     }
 
     /**
-     * Logs a line if the limit allows it, followed by the number of suppressed lines.
+     * Logs a line if the limit allows it, appending the number of suppressed lines if there were any.
      *
-     * @param format with SLF4J's placeholders. A last argument that is a {@link Throwable} is logged as the cause
-     * @return whether it was logged
+     * @param format an SLF4J format string. A trailing {@link Throwable} argument is logged as the cause
+     * @return whether the line was logged
      */
     public boolean log(Logger logger, Level level, String format, @Nullable Object... arguments) {
         long before = acquire();

@@ -6,15 +6,11 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Makes text from outside safe for a log line or an error: such text must neither begin a line of its own nor contain
- * commands for the terminal.
- */
+/** Formats values for logs and errors, and sanitizes untrusted text against log injection and terminal escapes. */
 public final class LogText {
     /**
-     * All characters that are not safe, to be put between the brackets of a regular expression: the control characters
-     * of ASCII and of C1, where U+009B begins a terminal's command as ESC does, and the characters that break a line or
-     * change its direction.
+     * The unsafe characters, for use in a regex character class: C0 and C1 controls (U+009B starts a terminal escape,
+     * like ESC), line separators and bidirectional controls.
      */
     public static final String CONTROLS = "\\p{Cc}\\u2028\\u2029\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069";
 
@@ -24,18 +20,18 @@ public final class LogText {
 
     private LogText() {}
 
-    /** The text on one line, with one blank for each run of such characters. */
+    /** Replaces each run of unsafe characters with one space. */
     public static String oneLine(String text) {
         return RUN_OF_CONTROLS.matcher(text).replaceAll(" ");
     }
 
-    /** The text on one line, and cut after so many characters. */
+    /** Sanitizes text and truncates it to {@code maxCharacters}. */
     public static String shortened(String text, int maxCharacters) {
         String line = oneLine(text);
         return line.length() <= maxCharacters ? line : line.substring(0, maxCharacters) + "…";
     }
 
-    /** A value from the network in quotes, on one line, and cut after 64 characters; {@code (none)} for null. */
+    /** Sanitizes and quotes an untrusted value, truncated to 64 characters. Returns {@code (none)} for null. */
     public static String quoted(@Nullable String value) {
         if (value == null) {
             return "(none)";
@@ -46,7 +42,7 @@ public final class LogText {
                 : '"' + line.substring(0, QUOTED_CHARACTERS) + "\"…";
     }
 
-    /** The type of a message, and its group if it has one: {@code MsgApp of group 7}. */
+    /** Formats a message type and its group, if any: {@code MsgApp of group 7}. */
     public static String typeIn(long group, MessageType type) {
         return type + ofGroup(group);
     }

@@ -8,24 +8,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The serial owner of some state: runs events one at a time, in the order in which they were posted. State that only its events
- * touch needs no lock and no volatile field. Its role is that of a goroutine with a {@code select} loop in etcd.
+ * A serial executor that owns some state. Events run one at a time in posting order, so state that only they access
+ * needs no locks or volatile fields. It corresponds to a goroutine with a {@code select} loop in etcd.
  *
- * <p>It has no thread. A thread that posts to an idle mailbox runs it, so an event costs no hand-over. A thread that posts to a
- * busy one only queues its event; so does an event that posts another. A turn on one thread ends after {@value #TURN_EVENTS}
- * events, or when an event {@linkplain #endTurn asks for that}, and the executor continues.
+ * <p>A mailbox has no thread of its own. A thread that posts to an idle mailbox runs it, which avoids a handoff.
+ * Posting to a busy mailbox, including from within an event, only enqueues. A thread's turn ends after {@value
+ * #TURN_EVENTS} events or {@linkplain #endTurn on request}, and the executor takes over.
  *
- * <p>{@link #pending} counts the events that were posted and have not ended. The thread that raises it from zero owns the mailbox
- * until it is zero again. Each event happens before the next, because its thread then updates this counter.
+ * <p>{@link #pending} counts the unfinished events. The thread that increments it from zero owns the mailbox until it
+ * returns to zero. Each event happens-before the next, because its thread updates this counter afterward.
  *
- * <p>Any thread. Events must not block. The mailbox is not bounded, so whatever can happen at any rate is coalesced, as
- * {@link Flusher} does.
+ * <p>Thread-safe. Events must not block. The queue is unbounded, so high-rate events must be coalesced, as {@link
+ * Flusher} does.
  */
 public final class Mailbox implements Executor {
 
     private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);
 
-    /** Far more than follow from one cause, and few enough that no thread is kept for the work of others. */
+    /**
+     * Well above the events that one action triggers, but low enough that other threads' work cannot monopolize a
+     * caller.
+     */
     static final int TURN_EVENTS = 64;
 
     private final Queue<Runnable> events = new MpscUnboundedAtomicArrayQueue<>(16);
@@ -33,10 +36,10 @@ public final class Mailbox implements Executor {
     private final Runnable turn = this::runTurn;
     private final Executor executor;
 
-    /** Belongs to the owner. */
+    /** Accessed only by the owning thread. */
     private int eventsLeft;
 
-    /** @param executor runs the turns that no posting thread runs. Must not throw */
+    /** @param executor runs the turns that are not run by a posting thread. Must not throw */
     public Mailbox(Executor executor) {
         this.executor = executor;
     }
@@ -49,7 +52,7 @@ public final class Mailbox implements Executor {
         }
     }
 
-    /** Posts an event, and leaves it to the executor if the mailbox is idle. */
+    /** Posts an event, which never runs on this thread directly. */
     public void executeLater(Runnable event) {
         if (post(event)) {
             executor.execute(turn);
@@ -61,7 +64,7 @@ public final class Mailbox implements Executor {
         return pending.getAndIncrement() == 0;
     }
 
-    /** Leaves the events after the present one to the executor. Called by an event that has taken long. */
+    /** Hands the remaining events to the executor. Called by a long-running event. */
     public void endTurn() {
         eventsLeft = 0;
     }
@@ -81,7 +84,7 @@ public final class Mailbox implements Executor {
         try {
             event.run();
         } catch (Throwable e) {
-            // The thread may be a sender's, which must not see the failure of another thread's event.
+            // This may be a sender's thread, which must not see the failure of another thread's event.
             FatalErrors.report(e);
             LOG.error("an event of a peer failed with an unexpected error", e);
         }

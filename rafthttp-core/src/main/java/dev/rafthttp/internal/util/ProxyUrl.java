@@ -10,13 +10,13 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The URL of a forward proxy, {@code http://[user:password@]host:port}. Neither its errors nor its text show the
- * credentials.
+ * A forward proxy URL, {@code http://[user:password@]host:port}. Credentials never appear in errors or {@code
+ * toString}.
  *
- * @param basicAuthorization the value of {@code Proxy-Authorization} by RFC 7617; empty without credentials
+ * @param basicAuthorization the {@code Proxy-Authorization} value (RFC 7617); empty without credentials
  */
 public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
-    /** Parses a URL, and throws IllegalArgumentException if it has another form. */
+    /** Parses a proxy URL, throwing {@link IllegalArgumentException} if it is invalid. */
     public static ProxyUrl of(URI url) {
         String authority = Objects.requireNonNullElse(url.getRawAuthority(), "");
         int at = authority.lastIndexOf('@');
@@ -41,7 +41,7 @@ public record ProxyUrl(UrlHost host, Optional<String> basicAuthorization) {
     }
 
     private static String basic(String rawUserInfo) {
-        // Unlike in a form, '+' stands for itself.
+        // Unlike in form encoding, '+' is a literal.
         String credentials = URLDecoder.decode(rawUserInfo.replace("+", "%2B"), StandardCharsets.UTF_8);
         String pair = credentials.contains(":") ? credentials : credentials + ":";
         return "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8));

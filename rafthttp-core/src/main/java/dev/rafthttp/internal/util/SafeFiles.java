@@ -14,11 +14,11 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Reads files within a limit, and makes changes of directories durable. Every method blocks. */
+/** Size-limited file reads and durable directory operations. All methods block. */
 public final class SafeFiles {
     private SafeFiles() {}
 
-    /** The content of a regular file; empty if it has more than {@code maxBytes}. */
+    /** Reads a regular file, or returns empty if it is larger than {@code maxBytes}. */
     public static Optional<byte[]> read(Path file, int maxBytes) throws IOException {
         // Opening a FIFO would block until it has a writer.
         if (!Files.readAttributes(file, BasicFileAttributes.class).isRegularFile()) {
@@ -30,7 +30,7 @@ public final class SafeFiles {
         }
     }
 
-    /** The files of a directory by name, without those that are deleted while it is read. */
+    /** Lists a directory sorted by name, skipping files that are deleted concurrently. */
     public static SortedMap<Path, BasicFileAttributes> list(Path directory) throws IOException {
         SortedMap<Path, BasicFileAttributes> all = new TreeMap<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
@@ -38,14 +38,14 @@ public final class SafeFiles {
                 try {
                     all.put(file, Files.readAttributes(file, BasicFileAttributes.class));
                 } catch (NoSuchFileException deletedMeanwhile) {
-                    // No longer one of them.
+                    // Skip the deleted file.
                 }
             }
         }
         return all;
     }
 
-    /** Creates a directory and its parents, if they do not exist, so that they survive a power cut. */
+    /** Durably creates a directory and any missing parents. */
     public static void createFolder(Path folder) throws IOException {
         Path absolute = folder.toAbsolutePath();
         Path parent = absolute.getParent();
@@ -57,20 +57,20 @@ public final class SafeFiles {
         }
     }
 
-    /** Renames a file whose content has been synced, in one step that survives a power cut. */
+    /** Renames a file atomically and durably. Its content must already be synced. */
     public static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         sync(to.toAbsolutePath().resolveSibling(""));
     }
 
-    /** Deletes a file, so that it stays deleted after a power cut. Returns whether there was one. */
+    /** Durably deletes a file, and returns whether it existed. */
     public static boolean delete(Path file) throws IOException {
         boolean existed = Files.deleteIfExists(file);
         sync(file.toAbsolutePath().resolveSibling(""));
         return existed;
     }
 
-    /** A file's name is as durable as its directory. Only POSIX systems open one to sync it; others do so by themselves. */
+    /** Makes directory entries durable. Only POSIX systems need and support an explicit directory sync. */
     private static void sync(Path folder) throws IOException {
         if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             try (FileChannel opened = FileChannel.open(folder, StandardOpenOption.READ)) {

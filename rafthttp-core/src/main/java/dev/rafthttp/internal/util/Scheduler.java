@@ -1,30 +1,30 @@
 package dev.rafthttp.internal.util;
 
-/** A clock that also runs tasks later. Any thread. */
+/** A clock that can also schedule tasks. Thread-safe. */
 public interface Scheduler extends Clock {
 
     /**
-     * Runs a task once, on the scheduler's thread. The task must not block, because all tasks share that thread.
+     * Runs a task once on the scheduler's thread. The task must not block, because all tasks share that thread.
      *
-     * @param delayNanos from now, in nanoseconds; 0 or less means at once
+     * @param delayNanos the delay; zero or negative to run as soon as possible
      */
     Cancellable schedule(Runnable task, long delayNanos);
 
     /**
-     * Runs a task again and again on the scheduler's thread, until it is cancelled; also after a run has thrown.
+     * Runs a task periodically on the scheduler's thread until it is canceled, even if a run throws.
      *
-     * @param delayNanos from now until the first run, in nanoseconds
-     * @param periodNanos from the end of a run until the next, in nanoseconds; 1 or more
+     * @param delayNanos the delay before the first run
+     * @param periodNanos the delay between the end of one run and the start of the next; positive
      */
     Cancellable repeat(Runnable task, long delayNanos, long periodNanos);
 
-    /** A task that is still to run. */
+    /** A handle for a scheduled task. */
     @FunctionalInterface
     interface Cancellable {
-        /** Stands for a task that has not been scheduled. */
+        /** Placeholder for a task that has not been scheduled. */
         Cancellable NONE = () -> {};
 
-        /** Keeps the task from running. A run that has begun goes on. */
+        /** Prevents future runs. A run in progress is not interrupted. */
         void cancel();
     }
 }

@@ -7,24 +7,24 @@ import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 
 /**
- * Keeps a socket from being connected to itself. That happens to a process that dials a port of its own machine at which
- * nobody listens: sooner or later the system gives a socket that very port, and TCP connects it (simultaneous open, RFC
- * 9293, 3.5). The port is then taken, and its owner cannot start again. Go's dialer checks the same.
+ * Detects TCP self-connections. If a process repeatedly dials a closed local port, the kernel eventually picks that
+ * port as the source, and the socket connects to itself (simultaneous open, RFC 9293, section 3.5). The port's owner
+ * then cannot restart. Go's dialer has the same check.
  */
 public final class SelfConnection {
     private SelfConnection() {}
 
     /**
-     * As {@link SocketChannel#finishConnect}.
+     * Like {@link SocketChannel#finishConnect}, but rejects a self-connection.
      *
-     * @throws ConnectException also if the socket has reached itself. The caller closes it, which frees the port at once
+     * @throws ConnectException if the socket has connected to itself. Closing it then frees the port immediately
      */
     public static boolean finishConnect(SocketChannel socket) throws IOException {
         boolean connected = socket.finishConnect();
         if (connected
                 && socket.getLocalAddress() instanceof InetSocketAddress own
                 && own.equals(socket.getRemoteAddress())) {
-            // Without a reset, the port would stay taken for a minute.
+            // Without a reset, the port would remain in TIME_WAIT for a minute.
             socket.setOption(StandardSocketOptions.SO_LINGER, 0);
             throw new ConnectException("Connection refused");
         }

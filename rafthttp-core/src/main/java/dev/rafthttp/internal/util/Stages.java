@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 public final class Stages {
     private Stages() {}
 
-    /** Whether a stage has already completed normally. Allocates nothing for a plain {@link CompletableFuture}. */
+    /** Returns whether a stage has completed normally. Does not allocate for a plain {@link CompletableFuture}. */
     public static boolean isDone(CompletionStage<Void> stage) {
         CompletableFuture<Void> future = stage instanceof CompletableFuture ? stage.toCompletableFuture() : copy(stage);
         return future.isDone() && !future.isCompletedExceptionally();

@@ -11,7 +11,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The system's clocks, and one thread for the scheduled tasks of a whole transport. */
+/** A scheduler backed by the system clocks and a single thread for the whole transport. */
 public final class SystemScheduler implements Scheduler, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemScheduler.class);
 
@@ -20,7 +20,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
     private final LogLimiter rejections = new LogLimiter(System::nanoTime);
     private volatile boolean closed;
 
-    /** @param threadName the name of the thread, which is a daemon */
+    /** @param threadName the name of the daemon thread */
     public SystemScheduler(String threadName) {
         ScheduledThreadPoolExecutor own = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Thread(task, threadName);
@@ -33,13 +33,13 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         isOwned = true;
     }
 
-    /** @param executor a user's own, which is never shut down */
+    /** @param executor an application-provided executor, which is never shut down */
     public SystemScheduler(ScheduledExecutorService executor) {
         this.executor = executor;
         this.isOwned = false;
     }
 
-    /** The thread, for timers of other libraries. */
+    /** Returns the underlying executor, for the timers of other libraries. */
     public ScheduledExecutorService executor() {
         return executor;
     }
@@ -90,7 +90,7 @@ public final class SystemScheduler implements Scheduler, AutoCloseable {
         }
     }
 
-    /** Ends the thread. Tasks that have not begun will not run. */
+    /** Cancels all pending tasks, and stops the thread if this scheduler owns it. */
     @Override
     public void close() {
         closed = true;

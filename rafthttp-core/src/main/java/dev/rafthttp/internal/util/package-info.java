@@ -1,4 +1,4 @@
-/** Time, executors, limits for logging and other small tools, which know nothing of the transport. */
+/** General utilities: clocks, executors and log rate limiting. */
 @NullMarked
 package dev.rafthttp.internal.util;
 
